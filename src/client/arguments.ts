@@ -100,16 +100,17 @@ export function checkOptions<T extends object>(method: string, options: T, rules
  * `keys.map(client.getKey, client)` and `client.get(key, isDeep && { prefix: true })`.
  */
 export function checkLeniently<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  const isIgnorable = isObject(options)
-    ? Array.isArray(options) || options instanceof AbortSignal
-    : options !== null && typeof options !== "function";
-  if (!isIgnorable) checkOptions<T>(method, options, rules);
-  else if (options) {
-    warnOnce(
-      `${method}: the argument in the place of the options is ignored`,
-      () => `; pass an object { ${namesOf(rules).join(", ")} }`,
-    );
+  const isPrimitive = typeof options !== "object" && typeof options !== "function";
+  const isIgnorable = isPrimitive || Array.isArray(options) || options instanceof AbortSignal;
+  if (!isIgnorable) {
+    checkOptions<T>(method, options, rules);
+    return;
   }
+  if (!options) return;
+  warnOnce(
+    `${method}: the argument in the place of the options is ignored`,
+    () => `; pass an object { ${namesOf(rules).join(", ")} }`,
+  );
 }
 
 /** Throws TypeError unless the rule accepts the value. */
@@ -147,7 +148,7 @@ export function describeArgument(value: unknown, name = ""): string {
   if (isObject(value)) {
     const type = value.constructor?.name || "Object";
     if (type === "Promise") return "a Promise (is an await missing?)";
-    const article = /^[AEIO]/.test(type) ? "an" : "a";
+    const article = /^[AEIO]/.test(type) ? "an" : "a"; // not U, because of "a Uint8Array" and "a URL"
     return `${article} ${type}`;
   }
   const isSecret = /password|credentials|secret/.test(name);
@@ -197,10 +198,12 @@ function warnOfOption(method: string, name: string, known: readonly string[]): v
  * similar spellings, then substrings ("leaseId" suggests "lease").
  */
 function nearestOptions(name: string, known: readonly string[]): readonly string[] {
-  const [synonym] = SYNONYMS.find(([option, pattern]) => known.includes(option) && pattern.test(name)) ?? [];
-  if (synonym !== undefined) return [synonym];
+  for (const [option, pattern] of SYNONYMS) {
+    if (known.includes(option) && pattern.test(name)) return [option];
+  }
   const similar = similarNames(name, known);
   if (similar.length > 0) return similar;
+  // One or two letters would match too many options by chance.
   const contains = (whole: string, part: string) => part.length > 2 && whole.toLowerCase().includes(part.toLowerCase());
   return known.filter((option) => contains(option, name) || contains(name, option));
 }

@@ -88,6 +88,7 @@ export class Client implements AsyncDisposable {
   readonly auth: AuthCalls;
   /** Provides member status, backups, defragmentation and leadership transfer. */
   readonly maintenance: MaintenanceCalls;
+  /** Orders this client's updates and increments of each key. */
   readonly #updates: KeyQueues;
   readonly #counters: Counters;
 
@@ -521,7 +522,8 @@ export class Client implements AsyncDisposable {
     // Read first, so that trying a lock that is already held causes no write.
     if ((await this.lockHolder(name, { signal })) !== undefined) return undefined;
     const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
-    return lock === undefined || action === undefined ? lock : whileHeld(lock, action);
+    if (lock === undefined) return undefined;
+    return action === undefined ? lock : whileHeld(lock, action);
   }
 
   /**

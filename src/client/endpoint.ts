@@ -21,17 +21,22 @@ export interface Endpoint {
   readonly authority: string;
 }
 
+/** Captures the optional scheme before "://", and the remaining text. */
+const SCHEME_AND_REST = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/i;
+/** Captures the host, which may be an IPv6 address in brackets, and the port. A trailing slash is allowed. */
+const HOST_AND_PORT = /^(\[[0-9a-f:.]+\]|[^:/\s[\]]+):(\d{1,5})\/?$/i;
+
 /**
  * Parses `host:port`, `http://host:port` or `https://host:port`. As in etcd's clients, an endpoint without a scheme is
  * secure if the client has TLS options (`hasTls`). Throws EndpointError.
  */
 export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?: boolean } = {}): Endpoint {
-  const [, scheme, rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/i.exec(text.trim()) ?? [];
+  const [, scheme, rest = ""] = SCHEME_AND_REST.exec(text.trim()) ?? [];
   const isSecure = scheme === undefined ? hasTls : scheme.toLowerCase() === "https";
   if (scheme !== undefined && !/^https?$/i.test(scheme)) {
     throw new EndpointError(`endpoint "${text}": allowed: http:// and https://, not ${scheme}://`);
   }
-  const [, host, digits] = /^(\[[0-9a-f:.]+\]|[^:/\s[\]]+):(\d{1,5})\/?$/i.exec(rest) ?? [];
+  const [, host, digits] = HOST_AND_PORT.exec(rest) ?? [];
   const port = Number(digits);
   if (host === undefined || port < 1 || port > 65_535) {
     throw new EndpointError(`endpoint "${text}": allowed: host:port, http://host:port or https://host:port`);

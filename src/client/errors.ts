@@ -80,9 +80,15 @@ export type FailureMeaning =
   /** The request may or may not have been applied. */
   | "unknown";
 
-const { cancelled, unknown, internal, unavailable, "deadline-exceeded": deadlineExceeded } = RPC_CODES;
 /** gRPC's ABORTED status code. */
 const ABORTED = 10;
+/** Status codes that can interrupt a request at any stage, even after it was applied. */
+const INTERRUPTION_CODES: readonly number[] = [
+  RPC_CODES.cancelled,
+  RPC_CODES["deadline-exceeded"],
+  RPC_CODES.internal,
+  ABORTED,
+];
 const LEARNER = etcdTextOf("learner");
 /**
  * Errors that a member returns before it proposes the request, so a retry is safe. "leader changed" and "request timed
@@ -116,23 +122,30 @@ export function rpcErrorOf(failure: CallFailure | { readonly code: number; reado
 
 /** Returns the member's original status code, recovering it from the message if etcd's gRPC proxy has replaced it. */
 function statusOf({ code, details }: { readonly code: number; readonly details: string }): number {
-  return code === unknown ? RPC_CODES[etcdCodeOf(details) ?? "unknown"] : code;
+  if (code !== RPC_CODES.unknown) return code;
+  return RPC_CODES[etcdCodeOf(details) ?? "unknown"];
 }
 
 /** Classifies a failure, as "unknown" if in doubt. `isOnlyOne` means that the client has no other address to try. */
 export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
-  if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
+  if (failure.type === "unsent") return "unsent";
+  if (failure.type === "lost") return "unknown";
   const { details } = failure;
   const code = statusOf(failure);
   // A learner rejects the request until an operator promotes it, so retrying on the same member is pointless.
   if (isOnlyOne && details === LEARNER) return "refused";
   // Match only the message, because etcd 3.6 uses a different code for the learner error.
   if (NOT_NOW.includes(details)) return "not-now";
-  if (code === unavailable) return details === etcdTextOf("unhealthy") ? "refused" : "unknown";
+  // "unhealthy cluster" rejects a membership change before it is proposed.
+  if (code === RPC_CODES.unavailable) return details === etcdTextOf("unhealthy") ? "refused" : "unknown";
+  // The member applied the write despite the error, so the write must not be reported as failed.
   if (details.startsWith(WAS_APPLIED)) return "unknown";
   if (UNDECIDED.some((text) => details.startsWith(text))) return "unknown";
-  if (code === unknown) return /^(etcdserver|election): /.test(details) ? "refused" : "unknown";
-  return [cancelled, deadlineExceeded, internal, ABORTED].some((one) => one === code) ? "unknown" : "refused";
+  if (code === RPC_CODES.unknown) {
+    const isRejectionByMember = /^(etcdserver|election): /.test(details);
+    return isRejectionByMember ? "refused" : "unknown";
+  }
+  return INTERRUPTION_CODES.includes(code) ? "unknown" : "refused";
 }
 
 /** Whether this error status should make the client switch members. Lost connections are handled by PickFirst. */

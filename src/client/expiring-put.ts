@@ -29,6 +29,7 @@ export const CLIENT_PUT_RULES: OptionRules<ClientPutOptions> = {
   signal: is.signal,
 };
 
+/** Error messages ask for a positive TTL. 0 passes this rule, because `ttlOf` only warns about it. */
 const NOT_NEGATIVE = rule("above 0", (value) => Number(value) >= 0);
 
 /** Returns a put's TTL in whole seconds, or undefined if no TTL applies. Throws TypeError if the TTL is invalid. */
@@ -117,7 +118,8 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   try {
     return await write.send();
   } catch (error) {
-    if (!isLeaseMissing(error) || error instanceof IndeterminateError) throw error;
+    const canFallBack = isLeaseMissing(error) && !(error instanceof IndeterminateError);
+    if (!canFallBack) throw error;
   }
   const result = await grantAndWrite(connection, leases, write);
   // The first attempt might have failed because another lease in the transaction was missing. Only a successful
@@ -146,13 +148,15 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
   } catch (error) {
     if (error instanceof IndeterminateError) throw error;
     const revoked = revokeAll();
+    // After an outage or a cancellation, revoke in the background, so that the caller is not delayed further.
     if (!isOutage(error) && signal?.aborted !== true) await revoked;
     throw error;
   }
 }
 
 function hasWritten(result: PutResult | TxnResult): boolean {
-  return !("succeeded" in result) || result.succeeded;
+  const isPlainPut = !("succeeded" in result);
+  return isPlainPut || result.succeeded;
 }
 
 /** Rethrows a lease grant's error as a definite failure. Even if the lease was granted, the write was never sent. */

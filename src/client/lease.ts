@@ -78,8 +78,8 @@ async function requestRenewal(
 ): Promise<LeaseKeepAliveResponse> {
   const { stream, endpoint } = await connection.duplex(LeaseService.method.leaseKeepAlive, {
     requireLeader: true,
-    owesAnswer: true,
-    bypass,
+    owesAnswer: true, // the member must respond as promptly as to a unary call
+    bypass, // whether to use the second connection
   });
   const cancelTimer = startResponseTimer(timeoutMs, () => stream.cancel());
   try {
@@ -92,7 +92,8 @@ async function requestRenewal(
     if (response.TTL <= 0n) throw new RpcError("not-found", etcdTextOf("lease-not-found"));
     return response;
   } catch (error) {
-    if (!(error instanceof RpcError) || !CLUSTER_WIDE_CODES.includes(error.code)) connection.moveOn(endpoint);
+    const isClusterWide = error instanceof RpcError && CLUSTER_WIDE_CODES.includes(error.code);
+    if (!isClusterWide) connection.moveOn(endpoint);
     throw error;
   } finally {
     cancelTimer();
@@ -132,14 +133,15 @@ async function* keepAliveLoop(
     if (signals.some(({ aborted }) => aborted)) return;
     const timeoutMs = Math.min(connection.requestTimeoutMs, Math.max(RENEWAL_TIMEOUT_MS_MIN, ttlMs * RENEWAL_SHARE));
     const renewal = await renewOnce(connection, id, { timeoutMs, expiresMs, signals });
-    if (renewal !== undefined) {
-      ttlMs = Number(renewal.response.TTL) * 1000;
-      expiresMs = renewal.askedMs + ttlMs;
-      yield renewal;
-    } else if (performance.now() >= expiresMs) {
-      throw new RpcError("not-found", "the lease expired before it was renewed");
+    if (renewal === undefined) {
+      if (performance.now() >= expiresMs) throw new RpcError("not-found", "the lease expired before it was renewed");
+      nextMs = performance.now() + RETRY_PAUSE_MS;
+      continue;
     }
-    nextMs = renewal === undefined ? performance.now() + RETRY_PAUSE_MS : renewal.askedMs + ttlMs * RENEWAL_SHARE;
+    ttlMs = Number(renewal.response.TTL) * 1000;
+    expiresMs = renewal.askedMs + ttlMs;
+    nextMs = renewal.askedMs + ttlMs * RENEWAL_SHARE;
+    yield renewal;
   }
 }
 
@@ -236,6 +238,7 @@ export async function requestLease(
 /** Returns a random lease id. It is a positive int64, like the ids that servers choose. */
 export function randomLeaseId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
+  // The shift clears the sign bit. Setting the lowest bit avoids the id 0, which means "no lease".
   return (random >> 1n) | 1n;
 }
 
@@ -253,7 +256,7 @@ export class KeptLease implements AsyncDisposable {
   isGranted = false;
   /**
    * @internal True if a put that grants this lease received no response, and may still be applied. Revoking the lease
-   * must then bar its id (see `Barring`).
+   * must then bar (block) its id, so that the delayed put cannot grant the lease again.
    */
   mayBeGrantedLate = false;
 
@@ -308,7 +311,8 @@ export class KeptLease implements AsyncDisposable {
 
   /** @internal Makes `client.close()` revoke the lease, until the returned function is called. */
   revokeAtClose(): () => void {
-    const request = revocationOf(this.id, { bars: !this.isGranted || this.mayBeGrantedLate });
+    const mayGrantBeInFlight = !this.isGranted || this.mayBeGrantedLate;
+    const request = revocationOf(this.id, { bars: mayGrantBeInFlight });
     return this.#connection.atClose(LeaseService.method.leaseRevoke, request);
   }
 
@@ -352,6 +356,7 @@ export class KeptLease implements AsyncDisposable {
       if (this.lost.aborted || this.#end.signal.aborted) return;
       this.#expiry.extend(askedMs, Number(response.TTL) * 1000);
     }
+    // The loop ends when the lease or the client is closed. Only closing the client is reported as a loss.
     if (!this.#end.signal.aborted) throw closedError(this.#connection.ended);
   }
 }

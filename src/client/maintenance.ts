@@ -122,7 +122,8 @@ export class MaintenanceCalls {
         yield response;
       }
     } catch (error) {
-      if (!this.#connection.refusesToken(error, token) || hasBegun) throw error;
+      const wasTokenRejected = this.#connection.refusesToken(error, token); // also discards a rejected token
+      if (!wasTokenRejected || hasBegun) throw error;
       yield* this.#snapshotOnce(signal); // with a new token
     }
   }

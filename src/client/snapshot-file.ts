@@ -75,8 +75,10 @@ export class SnapshotFile {
     if (contentBytes < 0) throw new RpcError("data-loss", `the snapshot is cut short: ${this.#bytes} bytes`);
     const hash = createHash("sha256");
     const chunk = Buffer.alloc(CHUNK_BYTES);
-    const read = async (at: number, length: number): Promise<Buffer> =>
-      chunk.subarray(0, (await this.#handle.read(chunk, 0, length, at)).bytesRead);
+    const read = async (at: number, length: number): Promise<Buffer> => {
+      const { bytesRead } = await this.#handle.read(chunk, 0, length, at);
+      return chunk.subarray(0, bytesRead);
+    };
     for (let at = 0; at < contentBytes; at += CHUNK_BYTES)
       hash.update(await read(at, Math.min(CHUNK_BYTES, contentBytes - at)));
     if (!hash.digest().equals(await read(contentBytes, HASH_BYTES)))

@@ -54,6 +54,7 @@ export function startResponseTimer(timeoutMs: number, onTimeout: () => void): ()
 export class DelayedAbort implements Disposable {
   /** The delayed signal, or undefined if there is no source signal. */
   readonly signal: AbortSignal | undefined;
+  /** Removes the listener from the source or, once the source has aborted, cancels the timer. */
   #cancel: (() => void) | undefined;
 
   /** If `source` is aborted already, the delay counts from now. */

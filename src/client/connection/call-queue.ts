@@ -43,7 +43,8 @@ export class CallQueue {
     let left = count;
     for (const calls of [this.#urgent, this.#others]) {
       for (const wake of calls) {
-        if (left-- <= 0) return;
+        if (left <= 0) return;
+        left--;
         calls.delete(wake);
         wake(failure);
       }

@@ -104,6 +104,7 @@ const STATUS_DENIED_VERSION = "3.5.28";
 
 /** A connection to a cluster, with authentication, retries and failover. Available as `client.connection`. */
 export class Connection {
+  /** Selects the member that receives calls, and owns the HTTP/2 connections ("links") to it. */
   readonly #members: PickFirst;
   /** A second connection, opened on first use, for urgent streams that must not wait behind calls on `#members`. */
   readonly #bypass: PickFirst;
@@ -134,6 +135,7 @@ export class Connection {
   lockLeaseId: (() => bigint) | undefined;
   /** @internal */
   pageSizes: PageSizes = PAGE_SIZES;
+  /** Delivers stream errors in batches, so that losing thousands of streams does not block the event loop. */
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
@@ -147,7 +149,8 @@ export class Connection {
   constructor(given: ClientOptions | ClientOptions["endpoints"]) {
     const own = connectionOptionsOf(given);
     const options = redirected(own);
-    this.simulatedIn = options === own ? undefined : environment;
+    const isRedirected = options !== own;
+    this.simulatedIn = isRedirected ? environment : undefined;
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
@@ -317,6 +320,7 @@ export class Connection {
     });
     const ask = ({ channel, endpoint }: StreamLink): Promise<CallOutcome> =>
       new Promise((finished) => {
+        // A movable call fails as soon as the member is found to be unresponsive.
         channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
       });
     // `link` may not accept another stream: watchers can use all its streams, or keep it open after a GOAWAY. In that
@@ -391,7 +395,8 @@ function redirected(options: ConnectionOptions): ConnectionOptions {
 
 function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionOptions): Network {
   if (dialer === undefined) {
-    return tcpNetwork(endpoints.some(({ isSecure }) => isSecure) ? new TlsConnector(tls ?? {}) : undefined);
+    const needsTls = endpoints.some(({ isSecure }) => isSecure);
+    return tcpNetwork(needsTls ? new TlsConnector(tls ?? {}) : undefined);
   }
   if (tls !== undefined) throw new TypeError("the options dialer and tls exclude each other: a dialer replaces TLS");
   return dialerNetwork(dialer);
@@ -434,5 +439,6 @@ function describeCall(path: string, key: Uint8Array | undefined): string {
 /** Whether the request needs a leader. Members serve maintenance calls and serializable reads locally. */
 function needsLeader(method: DescMethodUnary, request: object): boolean {
   if (method.parent.typeName === "etcdserverpb.Maintenance") return false;
-  return !("serializable" in request && request.serializable === true);
+  const isSerializable = "serializable" in request && request.serializable === true;
+  return !isSerializable;
 }

@@ -35,7 +35,7 @@ export function firstOf<T extends Destroyable>(
     attempt(race.signal).then(onSuccess, (error: unknown) => {
       errors[index] = error;
       failed++;
-      if (failed === tries.length) end(() => reject(new AggregateError(errors)));
+      if (failed === tries.length) giveUp();
       else startNext();
     });
   };
@@ -45,14 +45,14 @@ export function firstOf<T extends Destroyable>(
   };
   const end = (settle: () => void): void => {
     clearTimeout(timer);
-    signal.removeEventListener("abort", aborted);
+    signal.removeEventListener("abort", giveUp);
     settle();
     race.abort(UNNEEDED);
   };
-  const aborted = (): void => end(() => reject(new AggregateError(errors)));
-  if (signal.aborted || tries.length === 0) aborted();
+  const giveUp = (): void => end(() => reject(new AggregateError(errors)));
+  if (signal.aborted || tries.length === 0) giveUp();
   else {
-    signal.addEventListener("abort", aborted, { once: true });
+    signal.addEventListener("abort", giveUp, { once: true });
     startNext();
   }
   return promise;

@@ -102,13 +102,13 @@ export class PickFirst {
   close(cleanups: readonly CleanupRequest[]): void {
     let unsent = cleanups;
     for (const { channel, endpoint } of this.#links) {
-      const sent = channel.finish(
-        unsent.map(({ message, ...call }) => ({
-          headers: headersOf({ ...call, endpoint, requireLeader: false }),
-          message,
-        })),
-      );
-      unsent = unsent.slice(sent);
+      const requests = unsent.map(({ message, ...call }) => ({
+        headers: headersOf({ ...call, endpoint, requireLeader: false }),
+        message,
+      }));
+      // A connection sends only as many requests as its stream limit allows. The next connection takes the rest.
+      const sentCount = channel.finish(requests);
+      unsent = unsent.slice(sentCount);
     }
     for (const channel of this.#draining) channel.finish([]);
     this.#links = [];
@@ -127,9 +127,12 @@ export class PickFirst {
     this.#isSearching = true;
     while (!this.#queue.isEmpty && !signal.aborted) {
       const found = await this.#dial();
-      if (!(found instanceof UnreachableError)) this.#use(found);
-      else if (!this.isConnected) this.#queue.fail(found);
-      else await this.#shareConnections();
+      if (found instanceof UnreachableError) {
+        if (this.isConnected) await this.#shareConnections();
+        else this.#queue.fail(found);
+      } else {
+        this.#use(found);
+      }
     }
     this.#isSearching = false;
   }
@@ -201,13 +204,15 @@ export class PickFirst {
     this.#demotedAddresses = [...this.#demotedAddresses.filter((one) => one !== address), address];
   }
 
+  /** Stops using the matching connections. Each of them closes when its calls in flight have ended. */
   #drop(isDropped: (link: MemberLink) => boolean): void {
     const dropped = this.#links.filter(isDropped);
     for (const link of dropped) {
       this.#demote(link);
       link.channel.retire();
     }
-    this.#draining = [...this.#draining, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);
+    const retired = dropped.map(({ channel }) => channel);
+    this.#draining = [...this.#draining, ...retired].filter(({ isOver }) => !isOver);
     this.#links = this.#links.filter((link) => !dropped.includes(link));
   }
 }

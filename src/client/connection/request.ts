@@ -112,8 +112,8 @@ export async function sendWithRetries(
     if (meaning === "unsent") tries = Math.min(tries, BACKOFF_FROM_TRIES);
     await pause(tries, request);
     // Stop if the backoff has reached the deadline. Another attempt would time out and hide the real error.
-    if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
-      throw indeterminate ?? cancellation(request) ?? error;
+    const backoffEndMs = Math.max(nowMs + pauseMs(tries), performance.now());
+    if (backoffEndMs >= deadlineMs) throw indeterminate ?? cancellation(request) ?? error;
   }
 }
 
@@ -142,7 +142,9 @@ function shouldSwitchMember(
   failure: CallFailure,
   times: { readonly sentMs: number; readonly endedMs: number },
 ): boolean {
-  if (failure !== TIMED_OUT && failure !== CANCELLED) return leavesMember(failure);
+  const wasAbandoned = failure === TIMED_OUT || failure === CANCELLED;
+  if (!wasAbandoned) return leavesMember(failure);
+  // `add` returns true if successive calls have together waited too long without a response.
   if (channel.unanswered.add(times)) return true;
   return failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX;
 }
@@ -165,7 +167,9 @@ interface EarlierAttempts {
  * connection would have an unknown outcome, and could not be retried.
  */
 function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined {
-  return kind === "write" && link?.channel.needsProof === true ? undefined : link;
+  if (link === undefined) return undefined;
+  const mustPingFirst = kind === "write" && link.channel.needsProof;
+  return mustPingFirst ? undefined : link;
 }
 
 /**
@@ -203,12 +207,16 @@ async function waitForLink(
     // Remember the error, because the next search may not finish before the timeout.
     unreachable = failure ?? unreachable;
     const nowMs = performance.now();
+    const hasStalled = nowMs - timeMs > STALL_MS;
     if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
-    else if (nowMs - timeMs > STALL_MS) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
+    else if (hasStalled) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
     if (nowMs >= timeMs) {
-      const isBacklogged = link === undefined ? members.isConnected : linkFor(members, request) !== undefined;
-      if (isBacklogged) throw indeterminate ?? refusal ?? new RpcError("unavailable", QUEUE_TIMEOUT);
-      throw indeterminate ?? refusal ?? unreachable ?? members.dialTimeoutError();
+      const earlierError = indeterminate ?? refusal;
+      if (earlierError !== undefined) throw earlierError;
+      const wasMemberBusy = link === undefined && members.isConnected;
+      const wasPingLate = link !== undefined && linkFor(members, request) !== undefined;
+      if (wasMemberBusy || wasPingLate) throw new RpcError("unavailable", QUEUE_TIMEOUT);
+      throw unreachable ?? members.dialTimeoutError();
     }
     if (failure !== undefined) {
       // End the backoff at `timeMs`. Sleeping past it would be mistaken for an event-loop stall above.
@@ -229,27 +237,29 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
   environment?.sending(channel.socket, request.path);
   return new Promise((resolve) => {
     const settle = (outcome: CallOutcome): void => {
-      stopWaiting?.();
+      cancelTimer?.();
       stopListening?.();
       resolve(outcome);
     };
-    const stream = channel.call(headers, message, { isMovable: kind !== "write", finished: settle });
+    const isSafeToResend = kind !== "write";
+    const stream = channel.call(headers, message, { isMovable: isSafeToResend, finished: settle });
     const stop = (outcome: CallOutcome): void => {
       stream.reset();
       settle(outcome);
     };
     const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
-    const wait = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
+    const startTimer = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
       const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined;
       return startResponseTimer(waitMs, () => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
-        if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
+        if (isRepeatable && stream.hasResponse) cancelTimer = startTimer({ isRepeatable: false });
         else stop(TIMED_OUT);
       });
     };
-    let stopWaiting = wait({ isRepeatable: kind !== "write" && !isOnlyOne });
+    const hasOtherAddress = !isOnlyOne;
+    let cancelTimer = startTimer({ isRepeatable: isSafeToResend && hasOtherAddress });
   });
 }
 

@@ -52,6 +52,7 @@ export class SignIn {
       return await call(await addToken(context, token));
     } catch (error) {
       if (!this.refuses(error, token)) throw error;
+      // If a rejection follows an attempt with an unknown outcome, that attempt's error is the rejection's `cause`.
       const earlier = error instanceof RpcError && error.cause instanceof IndeterminateError ? error.cause : undefined;
       const metadata = await this.metadata(context).catch((failure: unknown) => Promise.reject(earlier ?? failure));
       return call(metadata, earlier);
@@ -92,6 +93,7 @@ export class SignIn {
         this.#absentToken = token;
         return undefined;
       }
+      // Don't cache a failure, so that the next call authenticates again.
       if (this.#token === token) this.#token = undefined;
       throw error;
     });

@@ -110,6 +110,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   data(bytes: Uint8Array): void {
     if (!this.#status.hasMessages) return; // `ended` reports the HTTP status
     const fault = this.#reader.push(bytes, (message) => this.#received(message));
+    // The reader has no size limit, so it rejects only compressed messages.
     if (fault !== undefined) this.#failUndecodable("it is compressed");
   }
 
@@ -145,7 +146,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   #finish({ code, details }: { readonly code: number; readonly details: string }): void {
     if (this.#isFinished) return;
     this.#isFinished = true;
-    this.drained();
+    this.drained(); // completes a pending write
     if (code === OK) {
       this.push(null);
     } else {

@@ -60,6 +60,7 @@ const CLOSE_TIMEOUT_MS = 500;
 export class Channel {
   /** Called when a stream has ended, and another can be opened in its place. */
   onFreeStream: (() => void) | undefined;
+  /** The calls that were cancelled or timed out since the last response. */
   readonly unanswered = new UnansweredCalls();
   readonly #socket: ByteStream;
   readonly #options: ChannelOptions;
@@ -72,6 +73,7 @@ export class Channel {
   /** When the next liveness check is due, or Infinity if none is scheduled. */
   #nextCheckMs = Number.POSITIVE_INFINITY;
   #isWriteScheduled = false;
+  /** A "retired" connection finishes its calls in flight, but accepts no new calls. */
   #state: "open" | "retired" | "failed" = "open";
   #isSilent = false;
   /**
@@ -135,8 +137,10 @@ export class Channel {
   /** Whether the connection may be dead. If so, call `prove` before a write, to avoid an unknown outcome. */
   get needsProof(): boolean {
     const now = RealDate.now();
-    const isOld = Math.abs(now - this.#aliveAt) >= PROOF_LASTS_MS;
-    return isOld || now - this.#receivedAt >= QUIET_MS_MAX || this.#liveness.isSuspected;
+    // Use the absolute difference, because the wall clock may have been set back.
+    const isProofOld = Math.abs(now - this.#aliveAt) >= PROOF_LASTS_MS;
+    const isQuiet = now - this.#receivedAt >= QUIET_MS_MAX;
+    return isProofOld || isQuiet || this.#liveness.isSuspected;
   }
 
   /**
@@ -247,6 +251,7 @@ export class Channel {
     const stream = this.#connection.open(headers, listener);
     if (this.#streams.size === 0) this.#socket.ref?.();
     if (kind !== "stream") this.#calls++;
+    // Calls and the first stream expect prompt "answers". Further streams are given more time to "start".
     const isAdditionalStream = kind === "stream" && this.#streams.size > 0;
     this.#expect(isAdditionalStream ? "start" : "answers");
     this.#streams.set(stream.id, { stream, kind, openedAt: RealDate.now() });
@@ -270,13 +275,13 @@ export class Channel {
    * Processes input from the socket. If `bytes` is undefined, continues with input that an earlier call left buffered.
    */
   #received(bytes: Uint8Array | undefined): void {
-    const { responseFrames, isPingPending: wasPingPending } = this.#connection;
+    const { responseFrames: framesBefore, isPingPending: wasPingPending } = this.#connection;
     const isDone = this.#connection.receive(bytes);
     if (!isDone) setImmediate(() => this.#received(undefined));
     const nowMs = performance.now();
     this.#receivedAt = RealDate.now();
     const { isPingPending } = this.#connection;
-    const isAnswer = this.#connection.responseFrames > responseFrames;
+    const isAnswer = this.#connection.responseFrames > framesBefore;
     this.#liveness.received(nowMs, { isAnswer, isPingPending });
     if (isAnswer) this.unanswered.answered(nowMs);
     if (wasPingPending && !isPingPending) {
@@ -309,7 +314,7 @@ export class Channel {
 
   // ---- liveness
 
-  /** The most urgent response that an open stream waits for. */
+  /** What the client is waiting for: prompt "answers" to calls or a ping, or only "events", which may never come. */
   get #owed(): Owed {
     if (this.#calls > 0 || this.#proof !== undefined) return "answers";
     return this.#streams.size > 0 ? "events" : "nothing";
@@ -346,6 +351,7 @@ export class Channel {
     this.#connection.ping();
   }
 
+  /** Wakes the writes that are waiting in `prove`. */
   #endProof(): void {
     if (this.#proof === undefined) return;
     this.#proof.resolve();

@@ -107,10 +107,11 @@ export class Liveness {
     this.#outstanding = "nothing";
     this.#quietSinceMs = nowMs;
     this.#suspectedMs = undefined;
+    const isPingAcknowledged = this.#isPingPending && !isPingPending;
     if (isAnswer) {
       this.#pingedMs = undefined;
       this.#earlyPing = "unused";
-    } else if (this.#pingedMs !== undefined && this.#isPingPending && !isPingPending) {
+    } else if (isPingAcknowledged && this.#pingedMs !== undefined) {
       // Measure the ping interval from the acknowledgement, because the server may have read the ping late.
       this.#pingedMs = nowMs;
     }
@@ -123,7 +124,11 @@ export class Liveness {
    */
   takePing(nowMs: number, open: Owed): boolean {
     if (nowMs < this.#nextPingMs(open)) return false;
-    if (this.#earlyPing === "due") this.#earlyPing = nowMs < this.#regularPingMs(open) ? "used" : "unused";
+    if (this.#earlyPing === "due") {
+      // If a regular ping is allowed by now, the early ping remains available.
+      const isEarly = nowMs < this.#regularPingMs(open);
+      this.#earlyPing = isEarly ? "used" : "unused";
+    }
     this.#pingedMs = nowMs;
     this.#isPingPending = true;
     return true;
@@ -148,6 +153,7 @@ export class Liveness {
     return { verdict: "fine", againMs: silentAfterMs };
   }
 
+  /** Returns the time at which a server that stays quiet should be pinged. */
   #overdueMs(): number {
     return this.#quietSinceMs + (this.#outstanding === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
   }

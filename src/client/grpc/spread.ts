@@ -13,9 +13,13 @@ export class SpreadQueue {
   /** Schedules a callback like `setImmediate`, in order, but limits how many run per event loop iteration. */
   add(callback: () => void): void {
     const last = this.#batches.at(-1);
-    if (last === undefined) setImmediate(() => this.#scheduleBatch());
-    if (last !== undefined && last.length < CALLBACKS_PER_BATCH) last.push(callback);
-    else this.#batches.push([callback]);
+    if (last !== undefined && last.length < CALLBACKS_PER_BATCH) {
+      last.push(callback);
+      return;
+    }
+    const isIdle = this.#batches.length === 0;
+    if (isIdle) setImmediate(() => this.#scheduleBatch());
+    this.#batches.push([callback]);
   }
 
   #scheduleBatch(): void {

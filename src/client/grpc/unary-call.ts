@@ -17,6 +17,7 @@ export class UnaryCall implements ResponseListener {
   readonly #status = new StatusReader();
   #message: Uint8Array | undefined;
   #reader: GrpcMessageReader | undefined;
+  /** Whether `#reader` has rejected the response. It has no size limit, so it rejects only compressed messages. */
   #isUnreadable = false;
 
   constructor(finished: (outcome: CallOutcome) => void) {

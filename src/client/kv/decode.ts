@@ -1,5 +1,6 @@
 // Hand-written protobuf decoders that convert KV responses directly to the client's result types. The field numbers
 // come from the definitions in proto/. `reader.next()` returns the next field number, or 0 at the end of a message.
+// Fields from 1000 on are Keelson's extensions to the etcd API.
 
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";

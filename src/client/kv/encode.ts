@@ -1,5 +1,8 @@
 // Protobuf encoding of KV requests. It is written by hand because these are the most frequent calls: the library takes
 // 20 µs per put.
+//
+// The first argument of each writer call is the field number from proto/. Fields from 1000 on are Keelson's extensions.
+// The writer omits zero and empty values, except in its `explicit` methods.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter } from "../../base/index.ts";
 import type {

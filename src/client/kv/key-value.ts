@@ -190,7 +190,9 @@ export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
 export function isInRange(key: Uint8Array, range: KeyRange): boolean {
   const order = Buffer.compare(key, range.key);
   if (range.rangeEnd.length === 0) return order === 0;
-  return order >= 0 && (Buffer.compare(range.rangeEnd, OPEN_END) === 0 || Buffer.compare(key, range.rangeEnd) < 0);
+  if (order < 0) return false;
+  const isUnbounded = Buffer.compare(range.rangeEnd, OPEN_END) === 0;
+  return isUnbounded || Buffer.compare(key, range.rangeEnd) < 0;
 }
 
 /**

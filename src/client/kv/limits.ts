@@ -42,6 +42,7 @@ export function withAdvice(error: RpcError, addition: string): RpcError {
   const { message, advice, stack = "" } = error;
   const shown = advice === undefined ? message : `${message}; ${advice}`;
   error.advice = advice === undefined ? addition : `${advice}; ${addition}`;
+  // With a function as the replacement, a "$" in the text has no special meaning.
   error.stack = stack.replace(shown, () => `${shown}; ${addition}`);
   return error;
 }
@@ -59,14 +60,17 @@ function nestedTooDeeply(levels: string): RpcError {
  */
 function measure(request: TxnRequest): { readonly levels: number; readonly operations: number } {
   const most = { levels: 0, operations: 0 };
-  const pending = [{ txn: request, ...most }];
-  for (let next = pending.pop(); next !== undefined && most.levels <= NESTING_MAX; next = pending.pop()) {
+  const pending = [{ txn: request, depth: 0, parentOperations: 0 }];
+  while (most.levels <= NESTING_MAX) {
+    const next = pending.pop();
+    if (next === undefined) break;
     const { compare = [], success = [], failure = [] } = next.txn;
-    const operations = next.operations + Math.max(compare.length, success.length, failure.length);
-    most.levels = Math.max(most.levels, next.levels);
+    const operations = next.parentOperations + Math.max(compare.length, success.length, failure.length);
+    most.levels = Math.max(most.levels, next.depth);
     most.operations = Math.max(most.operations, operations);
     for (const { request: inner } of [...success, ...failure]) {
-      if (inner?.case === "requestTxn") pending.push({ txn: inner.value, levels: next.levels + 1, operations });
+      if (inner?.case === "requestTxn")
+        pending.push({ txn: inner.value, depth: next.depth + 1, parentOperations: operations });
     }
   }
   return most;

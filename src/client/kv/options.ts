@@ -67,6 +67,8 @@ export interface DeleteOptions extends KeySelection {
   readonly prevKv?: boolean | undefined;
 }
 
+// The validation rules for the options above. `orNone` also accepts `false` and "", both meaning "not set".
+
 export const PUT_RULES: OptionRules<PutOperationOptions> = {
   lease: orNone(is.id),
   prevKv: is.flag,
@@ -117,18 +119,24 @@ export function toPutRequest(
 export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShape<typeof RangeRequestSchema> {
   return {
     ...keyRange(key, options),
-    limit: BigInt(options.limit ?? 0),
-    revision: BigInt(options.revision ?? 0),
+    limit: toInt64(options.limit),
+    revision: toInt64(options.revision),
     sortOrder: sortOrder(options),
     sortTarget: SORT_TARGETS[options.sortBy || "key"],
     serializable: isOn(options.serializable),
     keysOnly: isOn(options.keysOnly),
     countOnly: isOn(options.countOnly),
-    minModRevision: BigInt(options.minModRevision ?? 0),
-    maxModRevision: BigInt(options.maxModRevision ?? 0),
-    minCreateRevision: BigInt(options.minCreateRevision ?? 0),
-    maxCreateRevision: BigInt(options.maxCreateRevision ?? 0),
+    minModRevision: toInt64(options.minModRevision),
+    maxModRevision: toInt64(options.maxModRevision),
+    minCreateRevision: toInt64(options.minCreateRevision),
+    maxCreateRevision: toInt64(options.maxCreateRevision),
   };
+}
+
+/** Converts an integer option for a request. An option that is not set becomes 0, which selects the default. */
+export function toInt64(option: number | false | "" | null | undefined): bigint {
+  const isUnset = option === undefined || option === null || option === false || option === "";
+  return isUnset ? 0n : BigInt(option);
 }
 
 /**

@@ -78,7 +78,7 @@ export const compare = {
   version: (key: Bytes, relation: Relation, version: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.VERSION, {
       case: "version",
-      value: counter("version", version),
+      value: integerOperand("version", version),
     }),
   /**
    * Compares the revision that created a key.
@@ -87,7 +87,7 @@ export const compare = {
   createRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.CREATE, {
       case: "createRevision",
-      value: counter("createRevision", revision),
+      value: integerOperand("createRevision", revision),
     }),
   /**
    * Compares the revision of a key's last change.
@@ -96,7 +96,7 @@ export const compare = {
   modRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.MOD, {
       case: "modRevision",
-      value: counter("modRevision", revision),
+      value: integerOperand("modRevision", revision),
     }),
   /**
    * Compares a key's value, byte by byte.
@@ -177,6 +177,7 @@ export interface TxnParts {
   readonly otherwise?: readonly Operation[] | undefined;
 }
 
+/** These rules only detect unknown names. `toTxnRequest` validates the values. */
 export const TXN_PARTS: OptionRules<TxnParts> = { when: is.anything, do: is.anything, otherwise: is.anything };
 
 /**
@@ -243,8 +244,9 @@ export class Txn {
 export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "read" | "write" {
   for (const { request: operation } of [...(request.success ?? []), ...(request.failure ?? [])]) {
     if (operation?.case === "requestRange") continue;
-    if (operation?.case !== "requestTxn" || operation.value === undefined) return "write";
-    if (kindOf(operation.value) === "write") return "write";
+    const nested = operation?.case === "requestTxn" ? operation.value : undefined;
+    const isReadOnlyTxn = nested !== undefined && kindOf(nested) === "read";
+    if (!isReadOnlyTxn) return "write";
   }
   return "read";
 }
@@ -268,7 +270,7 @@ function listOf<T>(name: string, items: readonly T[] | undefined, itemRule: Valu
   return list;
 }
 
-function counter(name: string, value: number): bigint {
+function integerOperand(name: string, value: number): bigint {
   checkValue(`compare.${name}`, "the operand", value, is.integer);
   return BigInt(value);
 }

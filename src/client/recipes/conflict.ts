@@ -20,6 +20,11 @@ const QUICK_PAUSE_MS_MAX = 100;
 /** A call emits a warning when it has lasted this long and has had this many conflicts. */
 const WARN_AFTER = { ms: 10_000, conflicts: 5 };
 
+/** Whether the key's value is an integer that `client.increment` could add to. */
+function isCounter({ value }: KeyValue): boolean {
+  return typeof addToCounter(value, 0) === "number";
+}
+
 /** The pauses between the attempts of one call. Create it immediately before the first attempt. */
 export class ConflictBackoff {
   readonly #client: KvClient;
@@ -29,7 +34,7 @@ export class ConflictBackoff {
   #attemptBeganMs = this.#callBeganMs;
   #conflicts = 0;
   #exponent = 1;
-  #isQuickRetry = false;
+  #wasLastRetryQuick = false;
   #hasWarned = false;
 
   constructor(client: KvClient, method: string, signal: AbortSignal | undefined) {
@@ -46,7 +51,7 @@ export class ConflictBackoff {
   async pause(reads: readonly KeyValue[]): Promise<void> {
     const signal = this.#signal;
     const nowMs = performance.now();
-    const counter = reads.find(({ value }) => typeof addToCounter(value, 0) === "number");
+    const counter = reads.find(isCounter);
     this.#conflicts++;
     const isProlonged = this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms;
     // The warning suggests passing a signal or draining the counter, so skip it if neither would help.
@@ -54,8 +59,10 @@ export class ConflictBackoff {
     if (isProlonged && adviceApplies) this.#warn(counter ?? reads[0]);
 
     let limitMs = Math.min(PAUSE_MS_MAX, (nowMs - this.#attemptBeganMs) * 2 ** this.#exponent);
-    this.#isQuickRetry = counter !== undefined && limitMs > QUICK_PAUSE_MS_MAX && !this.#isQuickRetry;
-    if (this.#isQuickRetry) limitMs = QUICK_PAUSE_MS_MAX;
+    const isLongPause = limitMs > QUICK_PAUSE_MS_MAX;
+    const isQuickRetry = counter !== undefined && isLongPause && !this.#wasLastRetryQuick;
+    this.#wasLastRetryQuick = isQuickRetry;
+    if (isQuickRetry) limitMs = QUICK_PAUSE_MS_MAX;
     else this.#exponent++;
     const timeMs = nowMs + Math.random() * limitMs;
     await within(undefined, { timeMs, signals: [signal, this.#client.connection.ended] });

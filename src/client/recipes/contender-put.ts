@@ -16,6 +16,9 @@ import { compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
 import { isLeaseMissing, isLeaseTaken, type KeptLease, requestLease } from "../lease.ts";
 import { performance } from "../real-time.ts";
 
+/** A lower bound for every granted TTL. The cluster raises a TTL that is too short to its own minimum. */
+const TTL_SECONDS_MIN = 1;
+
 interface ContenderPut {
   readonly key: Uint8Array;
   readonly value: Bytes;
@@ -32,15 +35,17 @@ interface ContenderPut {
 export async function putContender(connection: Connection, contender: ContenderPut): Promise<TxnResult> {
   const { key, value, lease, signal } = contender;
   const askedMs = performance.now();
+  // `barrableLeases` tracks whether the cluster supports the combined write.
   if (!lease.isGranted && connection.barrableLeases.isLikely) {
     const result = await putGranting(connection, contender, askedMs);
     if (result !== undefined) return result;
   }
+  // Fall back to two requests: the grant, and then the put.
   if (!lease.isGranted) {
     const { id, ttlSeconds } = lease;
     const grant = await requestLease(connection, { id, ttlSeconds, signal }).catch((error: unknown) => {
       if (!wasGrantedByEarlierAttempt(lease, error)) throw error;
-      return { ttlSeconds: Math.max(1, ttlSeconds) };
+      return { ttlSeconds: Math.max(TTL_SECONDS_MIN, ttlSeconds) };
     });
     lease.granted({ ttlSeconds: grant.ttlSeconds, askedMs });
   }
@@ -58,11 +63,11 @@ async function putGranting(
   askedMs: number,
 ): Promise<TxnResult | undefined> {
   const { key, value, lease, signal } = contender;
-  const ttlSeconds = Math.max(1, lease.ttlSeconds);
+  const ttlSeconds = Math.max(TTL_SECONDS_MIN, lease.ttlSeconds);
   const put = {
     ...toPutRequest(key, value, {}),
     lease: lease.id,
-    grantTtlSeconds: BigInt(Math.min(ttlSeconds, Number.MAX_SAFE_INTEGER)),
+    grantTtlSeconds: BigInt(Math.min(ttlSeconds, Number.MAX_SAFE_INTEGER)), // avoids an int64 overflow
   };
   const request = requestOf(contender, { request: { case: "requestPut", value: put } });
   const onUnknown = (): void => {

@@ -127,8 +127,9 @@ export async function* observeLeader(
         const puts = events.filter(({ type, kv }) => type === "put" && keys.isContender(kv));
         // Without a leader, any new candidate takes over. With a leader, every event other than a value update means
         // that its key has left the queue.
-        const hasLeaderChanged = leader === undefined ? puts.length > 0 : puts.length < events.length;
-        if (hasLeaderChanged) break;
+        const hasNewLeader = leader === undefined && puts.length > 0;
+        const hasLeaderLeft = leader !== undefined && puts.length < events.length;
+        if (hasNewLeader || hasLeaderLeft) break;
         const last = puts.at(-1);
         if (last === undefined) continue;
         seenRevision = last.kv.modRevision;

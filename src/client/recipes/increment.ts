@@ -80,8 +80,13 @@ export class Counters {
     const { signal } = options;
     const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
     const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal };
-    const canShare = (): boolean => this.#isRpcConfirmed;
-    const result = await this.#queues.run(toMapKey(key), signal, (turn) => this.#incrementInTurn(call, turn), canShare);
+    const canRunConcurrently = (): boolean => this.#isRpcConfirmed;
+    const result = await this.#queues.run(
+      toMapKey(key),
+      signal,
+      (turn) => this.#incrementInTurn(call, turn),
+      canRunConcurrently,
+    );
     const { value, lease } = result;
     if (!isOn(options.withExpiry)) return value;
     if (lease === 0n) return { value, expiresAt: undefined };
@@ -111,7 +116,8 @@ export class Counters {
       if (!(error instanceof RpcError) || error instanceof IndeterminateError) throw error;
       const name = errorNameOf(error);
       if (name === "not-a-counter" || name === "counter-overflow") throw errorOf(name, key);
-      if (error.code !== "unimplemented" && name !== "unsupported-by-members") throw error;
+      const isUnsupported = error.code === "unimplemented" || name === "unsupported-by-members";
+      if (!isUnsupported) throw error;
       this.#isRpcConfirmed = false;
       this.#support.refused();
       return undefined;
@@ -122,7 +128,7 @@ export class Counters {
   async #update({ key, delta, ttlSeconds, signal }: Increment, turn: QueueTurn): Promise<IncrementResult> {
     const change = (kv: KeyValue | undefined): string => {
       const sum = addToCounter(kv?.value, delta);
-      if (typeof sum === "string") throw errorOf(sum, key);
+      if (typeof sum === "string") throw errorOf(sum, key); // a string is the reason why the addition failed
       return String(sum);
     };
     const update = { method: METHOD, key, change, ttlSeconds, keepsDeadline: true, signal };
@@ -134,7 +140,8 @@ export class Counters {
   async #remainingMs(ID: bigint, signal: AbortSignal | undefined): Promise<number> {
     try {
       const time = await this.#client.connection.unary(Lease.method.leaseTimeToLive, { ID }, { kind: "read", signal });
-      return 1000 * Math.max(0, Math.min(Number(time.TTL) + 1, Number(time.grantedTTL)));
+      const roundedUpSeconds = Math.min(Number(time.TTL) + 1, Number(time.grantedTTL));
+      return 1000 * Math.max(0, roundedUpSeconds);
     } catch (error) {
       // The increment has been applied. A plain RpcError would wrongly tell the caller that it is safe to retry.
       if (!(error instanceof RpcError)) throw error;

@@ -106,7 +106,8 @@ export class KeyQueues {
     const signals = [signal, connection.ended];
     const queue = this.#queues.get(name) ?? new Queue();
     this.#queues.set(name, queue);
-    let hasTurn = queue.first === undefined && this.#tryBeginTurn(queue, canShare());
+    let hasTurn = false;
+    if (queue.first === undefined) hasTurn = this.#tryBeginTurn(queue, canShare());
     if (!hasTurn) hasTurn = await waitForTurn(queue, canShare, signals);
     // A cancelled call runs out of turn, and must not start the timeout of the other calls.
     const responseWait = hasTurn ? queue.responseWait : new ResponseWait();
@@ -180,13 +181,16 @@ export class QueueTurn {
   #leftMs(): number | undefined {
     const { connection, responseWait, joinedMs } = this.#context;
     if (responseWait.sinceMs === undefined) return undefined;
-    const leftMs = Math.max(responseWait.sinceMs, joinedMs) + connection.requestTimeoutMs - performance.now();
+    const waitingSinceMs = Math.max(responseWait.sinceMs, joinedMs);
+    const leftMs = waitingSinceMs + connection.requestTimeoutMs - performance.now();
     if (leftMs > 0) return Math.max(leftMs, TIMEOUT_FRACTION_MIN * connection.requestTimeoutMs);
     // Reuse an earlier call's error, which is more informative than a timeout. An IndeterminateError is not reused,
     // because it would suggest that this call was sent.
     const cause = responseWait.outage instanceof IndeterminateError ? undefined : responseWait.outage;
-    const { code = "deadline-exceeded", message = "context deadline exceeded" } = cause ?? {};
-    const error = new RpcError(code, message);
+    const error =
+      cause === undefined
+        ? new RpcError("deadline-exceeded", "context deadline exceeded")
+        : new RpcError(cause.code, cause.message);
     withAdvice(error, QUEUE_TIMEOUT_ADVICE);
     throw error;
   }
@@ -199,10 +203,12 @@ export class QueueTurn {
     responseWait.requestsInFlight++;
     try {
       // A request's timeout starts only after authentication, so limit the wait for the token separately.
-      const token = timeoutMs === undefined ? undefined : connection.token();
-      if (timeoutMs !== undefined && token !== undefined) {
-        await within(token, { timeMs: performance.now() + timeoutMs, signals });
-        timeoutMs = this.#leftMs();
+      if (timeoutMs !== undefined) {
+        const token = connection.token();
+        if (token !== undefined) {
+          await within(token, { timeMs: performance.now() + timeoutMs, signals });
+          timeoutMs = this.#leftMs();
+        }
       }
       const answer = await request(timeoutMs);
       this.#recordResponse();
@@ -210,7 +216,7 @@ export class QueueTurn {
     } catch (error) {
       if (!(error instanceof RpcError) || error.code === "cancelled") throw error;
       if (isOutage(error)) responseWait.outage = error;
-      else if (!(error instanceof IndeterminateError)) this.#recordResponse();
+      else if (!(error instanceof IndeterminateError)) this.#recordResponse(); // a rejection is a response, too
       throw error;
     } finally {
       responseWait.requestsInFlight--;
@@ -219,7 +225,7 @@ export class QueueTurn {
 
   #recordResponse(): void {
     const { responseWait } = this.#context;
-    const awaitsOtherResponses = responseWait.requestsInFlight > 1;
+    const awaitsOtherResponses = responseWait.requestsInFlight > 1; // the count still includes this request
     responseWait.sinceMs = awaitsOtherResponses ? performance.now() : undefined;
     responseWait.outage = undefined;
   }

@@ -49,6 +49,7 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }
 
+/** A stored value's text, with the result of parsing it. */
 type Entry<T> = { readonly text: string } & ({ readonly value: T } | { readonly error: unknown });
 
 /** How long parsing may occupy the event loop at a time. */
@@ -95,7 +96,8 @@ export class LiveMap<T> implements Live<T> {
   }
 
   get isConnected(): boolean {
-    return !this.#end.signal.aborted && this.#watcher?.isInterrupted === false;
+    if (this.#end.signal.aborted || this.#watcher === undefined) return false;
+    return !this.#watcher.isInterrupted;
   }
 
   get invalid(): ReadonlyMap<string, unknown> {
@@ -108,6 +110,7 @@ export class LiveMap<T> implements Live<T> {
 
   onChange(listener: (keys: readonly string[]) => void): () => void {
     checkValue("live.onChange", "the listener", listener, is.callback);
+    // The async wrapper turns an exception into a rejection, which `#publish` reports.
     const call = async (keys: readonly string[]): Promise<void> => listener(keys);
     this.#listeners.add(call);
     return () => void this.#listeners.delete(call);
@@ -181,8 +184,12 @@ export class LiveMap<T> implements Live<T> {
       const key = this.#keyOf(kv);
       const { text } = kv;
       const entry = old.entries.get(key);
-      if (entry?.text !== text) changed.push(key);
-      content.set(key, entry?.text === text ? entry : this.#entryOf(text));
+      if (entry?.text === text) {
+        content.set(key, entry);
+      } else {
+        changed.push(key);
+        content.set(key, this.#entryOf(text));
+      }
     });
     await inChunks(old.entries.keys(), signal, (key) => {
       if (!content.entries.has(key)) changed.push(key);
@@ -259,12 +266,20 @@ class Content<T> {
 
   /** Stores the key's entry, or deletes the key if `entry` is undefined. */
   set(key: string, entry: Entry<T> | undefined): void {
-    if (entry === undefined) this.entries.delete(key);
-    else this.entries.set(key, entry);
-    if (entry !== undefined && "value" in entry) this.values.set(key, entry.value);
-    else this.values.delete(key);
-    if (entry !== undefined && "error" in entry) this.invalid.set(key, entry.error);
-    else this.invalid.delete(key);
+    if (entry === undefined) {
+      this.entries.delete(key);
+      this.values.delete(key);
+      this.invalid.delete(key);
+      return;
+    }
+    this.entries.set(key, entry);
+    if ("value" in entry) {
+      this.values.set(key, entry.value);
+      this.invalid.delete(key);
+    } else {
+      this.values.delete(key);
+      this.invalid.set(key, entry.error);
+    }
   }
 }
 

@@ -157,9 +157,12 @@ export function lockArguments(
 ): { readonly options: LockOptions; readonly action: LockedAction<unknown> | undefined } {
   // Ignore the array that `names.map(client.lock, client)` passes as the third argument.
   const last = Array.isArray(second) ? undefined : second;
-  const { options = {}, action } =
-    typeof first === "function" ? { action: first, options: last } : { options: first, action: last };
+  const isActionFirst = typeof first === "function";
+  const action = isActionFirst ? first : last;
+  let options = isActionFirst ? last : first;
+  if (options === undefined) options = {};
   checkValue(method, "the name", name, is.bytes);
+  // Without an action, a stray value in place of the options, such as the index from `map`, is tolerated.
   if (action === undefined) checkLeniently(method, options as LockOptions, LOCK_OPTIONS);
   else {
     checkOptions(method, options as LockOptions, LOCK_OPTIONS);
@@ -195,10 +198,11 @@ function holderValue({ holderName }: Connection): string {
   return JSON.stringify({ holder: holderName ?? `${hostname()}:${process.pid}`, since: new Date() });
 }
 
+/** Parses the result of `holderValue`. Other client libraries may store any text, which gives undefined fields. */
 function parseHolder(value: string): Pick<LockHolder, "holder" | "since"> {
   try {
     const { holder, since } = JSON.parse(value);
-    const date = new Date(since ?? Number.NaN);
+    const date = new Date(since ?? Number.NaN); // `new Date(null)` would be a valid date in 1970
     return { holder: holder?.toString(), since: Number.isNaN(date.getTime()) ? undefined : date };
   } catch {
     return { holder: undefined, since: undefined };

@@ -52,6 +52,7 @@ export class OnceMark {
     const client = this.#client;
     const isOwn = compare.value(this.#key, "=", this.#token);
     const removal = op.delete(this.#key);
+    // Until `cancelCleanup` is called, `client.close()` withdraws the claim.
     const cancelCleanup = client.connection.atClose(KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
     // After a cancellation, give a transaction in flight time to finish. Otherwise the withdrawal could overtake it.
     const grace = new DelayedAbort(signal, CLEANUP_MS);
@@ -59,6 +60,7 @@ export class OnceMark {
     try {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
+        // If the claim can be cancelled, it needs a lease whose id the withdrawal can bar.
         return this.#create(grace.signal, { isBarrable: Boolean(signal) });
       });
       // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
@@ -72,6 +74,7 @@ export class OnceMark {
       grace[Symbol.dispose]();
     }
     cancelCleanup();
+    // An attempt that seemed to fail may have created the key. Its lease must not be revoked.
     if (own !== undefined) this.#unusedLeases.delete(own.lease);
     await this.#cleanUp(signal);
     return own?.createRevision;
@@ -108,6 +111,7 @@ export class OnceMark {
       .do(...put, read)
       .otherwise(read);
     this.#mayExist = true;
+    // If the commit throws, these leases stay in the set.
     for (const { id } of leases) this.#unusedLeases.add(id);
     const { responses } = await commitExpiring(this.#client.connection, txn, { leases, signal });
     for (const { id } of leases) this.#unusedLeases.delete(id);
@@ -123,8 +127,10 @@ export class OnceMark {
     const cancels = [create()];
     // `close()` cannot wait to learn whether the cluster supports puts with a TTL. So it always sends the fallback too:
     // an explicit lease grant, followed by the same transaction.
-    for (const { id, ttlSeconds } of leases)
-      cancels.push(connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }), create());
+    for (const { id, ttlSeconds } of leases) {
+      cancels.push(connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }));
+      cancels.push(create());
+    }
     return () => {
       for (const cancel of cancels) cancel();
     };

@@ -66,6 +66,7 @@ export async function once<T>(
   if (ifInterrupted !== "rerun") {
     const revision = await mark.claim(signal);
     if (revision === undefined) return { ran: false };
+    // This mode has no lock to lose. The job owns the key that it created, and is told to stop if the client closes.
     const held = compare.createRevision(key, "=", revision);
     return { ran: true, value: await runDuty(job, { lost: client.connection.ended, revision, held }, signal) };
   }

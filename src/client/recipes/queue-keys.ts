@@ -35,10 +35,12 @@ export class QueueKeys {
   /** Whether a key of the range is a contender. */
   isContender({ key, lease }: Pick<KeyValue, "key" | "lease">): boolean {
     if (lease === 0n) return false;
-    const [, sign, digits] = ID.exec(this.#suffix(key)) ?? [];
-    if (digits === undefined) return false;
-    const text = sign + digits.replace(/^0+/, "").toLowerCase();
-    return [lease, BigInt.asUintN(64, lease)].some((id) => text === id.toString(16) || text === id.toString(10));
+    const match = ID.exec(this.#suffix(key));
+    if (match === null) return false;
+    const [, sign, digits = ""] = match;
+    const normalizedId = sign + digits.replace(/^0+/, "").toLowerCase();
+    const unsignedLease = BigInt.asUintN(64, lease);
+    return [lease, unsignedLease].some((id) => normalizedId === id.toString(16) || normalizedId === id.toString(10));
   }
 
   /** Whether the part after `name/` looks like an id. If so, only the key's lease shows whether it is a contender. */
@@ -51,8 +53,10 @@ export class QueueKeys {
    * starts with "dat", so after `name/data/1` the scan continues at `name/dau`.
    */
   after(key: Uint8Array): Uint8Array {
-    const length = this.#prefix.length + (ID_START.exec(this.#suffix(key))?.[0].length ?? 0);
+    const idStart = ID_START.exec(this.#suffix(key))?.[0] ?? "";
+    const length = this.#prefix.length + idStart.length;
     const firstNonIdByte = key[length];
+    // Without a byte that can be incremented, nothing is skipped: appending 0 gives the smallest key after `key`.
     if (firstNonIdByte === undefined || firstNonIdByte === 0xff) return Buffer.concat([key, Uint8Array.of(0)]);
     return Buffer.concat([key.subarray(0, length), Uint8Array.of(firstNonIdByte + 1)]);
   }

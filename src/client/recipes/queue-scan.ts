@@ -43,7 +43,8 @@ export async function scanQueue(source: QueueSource): Promise<ScannedQueue> {
       const queue = await scanOnce(source);
       if (queue !== undefined) return queue;
     } catch (error) {
-      if (!(error instanceof RpcError) || error.code !== "out-of-range") throw error;
+      const isRevisionGone = error instanceof RpcError && error.code === "out-of-range";
+      if (!isRevisionGone) throw error;
     }
   }
 }
@@ -84,15 +85,21 @@ async function withLeases(
   const { connection, keys, signal } = source;
   if (page.some(({ lease }) => lease !== 0n)) return page;
   const endsInId = ({ key }: KeyValue): boolean => keys.endsInId(key);
+  // Check the span from the first to the last key that is named like a contender. It is empty if there is no such key.
   const unverified = page.slice(page.findIndex(endsInId), page.findLastIndex(endsInId) + 1);
   const start = unverified[0]?.key;
   const last = unverified.at(-1)?.key;
   if (start === undefined || last === undefined) return page;
   const rangeEnd = keys.after(last);
+  const noneHasLease = compare.lease(start, "=", 0n, { rangeEnd });
+  const noneIsNew = compare.createRevision(start, "<", revision + 1, { rangeEnd });
   const { responses } = await new Txn(connection)
-    .when(compare.lease(start, "=", 0n, { rangeEnd }), compare.createRevision(start, "<", revision + 1, { rangeEnd }))
+    .when(noneHasLease, noneIsNew)
     .do(op.get(start, { rangeEnd, countOnly: true }))
     .commit({ signal });
-  if (responses[0]?.type === "get" && responses[0].count === unverified.length) return page;
+  // The read is missing if a condition failed, and its count is lower if a key was deleted.
+  const [read] = responses;
+  const isVerified = read?.type === "get" && read.count === unverified.length;
+  if (isVerified) return page;
   return (await readQueue(source, { start, rangeEnd, revision, keysOnly: true, sortBy: "value" })).kvs;
 }

@@ -17,7 +17,7 @@ import type { GetResult } from "../kv/results.ts";
 import { type WatchedChange, Watcher } from "../watch/watch.ts";
 import { type QueueSource, scanQueue } from "./queue-scan.ts";
 
-/** A contender's key and the revision that created it. */
+/** The key of a contender (a holder or waiter of the lock), and the revision that created it. */
 interface WatchedEntry {
   readonly key: Uint8Array;
   readonly revision: number;
@@ -81,7 +81,9 @@ export class QueueWatch {
   async #run(page: GetResult): Promise<void> {
     const { connection, keys, signal } = this.#source;
     try {
-      const { contenders, header } = page.more ? await scanQueue(this.#source) : { ...page, contenders: page.kvs };
+      const { contenders, header } = page.more
+        ? await scanQueue(this.#source)
+        : { contenders: page.kvs, header: page.header };
       for (const kv of contenders.toSorted((one, other) => one.createRevision - other.createRevision))
         this.#contenders.set(toMapKey(kv.key), kv.createRevision);
       if (header.clusterId !== this.clusterId) return;
@@ -90,7 +92,8 @@ export class QueueWatch {
 
       const options = { rangeEnd: keys.rangeEnd, startRevision: header.revision + 1, signal };
       for await (const change of new Watcher(connection, keys.start, options, { onInterrupted: () => this.close() })) {
-        if (change.events.some(({ type, kv }) => type === "put" && !keys.isContender(kv))) return;
+        const hasApplicationData = change.events.some(({ type, kv }) => type === "put" && !keys.isContender(kv));
+        if (hasApplicationData) return;
         this.#apply(change);
       }
     } catch (error) {
@@ -121,7 +124,10 @@ export class QueueWatch {
   /** Wakes the key's waiter if its entry is first, or has left the queue. */
   #notify(key: string): void {
     const waiter = this.#waiters.get(key);
-    if (waiter === undefined || this.#header === undefined || this.#header.revision < waiter.revision) return;
+    if (waiter === undefined || this.#header === undefined) return;
+    const isCopyBehind = this.#header.revision < waiter.revision;
+    if (isCopyBehind) return;
+    // A missing or different create revision means that the waiter's key was deleted.
     if (this.#contenders.get(key) !== waiter.revision) waiter.resolve(undefined);
     else if (key === this.#firstKey()) waiter.resolve(this.#header);
   }

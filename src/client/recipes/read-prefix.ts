@@ -37,7 +37,7 @@ export async function readPrefix(
   let revision = 0;
   try {
     for await (const page of pagesOf(client, prefix, { signal })) {
-      revision ||= page.header.revision;
+      if (revision === 0) revision = page.header.revision;
       kvs.push(...page.kvs);
     }
   } catch (error) {
@@ -62,7 +62,9 @@ async function* pagesOf(
   let page = await client.get(key, { rangeEnd, limit: first, signal });
   const { revision, clusterId } = page.header;
   yield page;
-  for (let last = page.kvs.at(-1); page.more && last !== undefined; last = page.kvs.at(-1)) {
+  while (page.more) {
+    const last = page.kvs.at(-1);
+    if (last === undefined) return;
     const largest = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
     const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largest));
     const nextKey = Buffer.concat([last.key, Uint8Array.of(0)]); // the smallest key after `last.key`

@@ -24,7 +24,8 @@ export async function retryThroughOutages<T>(
     } catch (error) {
       throwIfEnded(client, signal);
       const isLeaseGone = error instanceof RpcError && error.code === "not-found";
-      if (!isOutage(error) && !(error instanceof IndeterminateError) && !isLeaseGone) throw error;
+      const isRetryable = isOutage(error) || error instanceof IndeterminateError || isLeaseGone;
+      if (!isRetryable) throw error;
     }
     await within(undefined, { timeMs: performance.now() + PAUSE_MS, signals: [signal, client.connection.ended] });
   }

@@ -128,7 +128,7 @@ class Attempt implements ClientTransaction {
 
   /** The keys that the function has read, except those that don't exist. */
   get existingReads(): readonly KeyValue[] {
-    return [...this.#reads.values()].flatMap(({ kv }) => kv ?? []);
+    return [...this.#reads.values()].map(({ kv }) => kv).filter((kv) => kv !== undefined);
   }
 
   /** Runs the function. No write is accepted afterwards. */
@@ -177,9 +177,10 @@ class Attempt implements ClientTransaction {
     if (this.#writes.size === 0) return true;
     const txn = this.#client.txn();
     // Add the items one by one, because spreading them could exceed JavaScript's limit on function arguments.
+    // A key that does not exist compares as revision 0.
     for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     for (const { operation } of this.#writes.values()) txn.do(operation);
-    const leases = [...this.#writes.values()].flatMap(({ lease }) => lease ?? []);
+    const leases = [...this.#writes.values()].map(({ lease }) => lease).filter((lease) => lease !== undefined);
     try {
       return (await commitExpiring(this.#client.connection, txn, { leases, signal: this.#signal })).succeeded;
     } catch (error) {
@@ -193,15 +194,18 @@ class Attempt implements ClientTransaction {
    * from a callback that nothing awaits, so an exception would crash the process.
    */
   #write(method: string, key: Bytes, write: BufferedWrite): void {
-    if (!this.#isFinished) this.#writes.set(toMapKey(key), write);
-    else if (!this.#hasWarned && !this.#isCompacted) {
-      this.#hasWarned = true;
-      const subject = `${method}: the write of ${JSON.stringify(toText(toBytes(key)))} is not applied, nor any later one`;
-      process.emitWarning(
-        `${subject}: the transaction has finished; is an await missing in its function?`,
-        "KeelsonWarning",
-      );
+    if (!this.#isFinished) {
+      this.#writes.set(toMapKey(key), write);
+      return;
     }
+    // After a compaction, the function runs again, so the write is not lost.
+    if (this.#hasWarned || this.#isCompacted) return;
+    this.#hasWarned = true;
+    const subject = `${method}: the write of ${JSON.stringify(toText(toBytes(key)))} is not applied, nor any later one`;
+    process.emitWarning(
+      `${subject}: the transaction has finished; is an await missing in its function?`,
+      "KeelsonWarning",
+    );
   }
 
   async #read(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
@@ -213,6 +217,7 @@ class Attempt implements ClientTransaction {
   }
 
   async #fetch(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
+    // This is a loop because another waiting read takes over if the first read fails.
     while (this.#firstRead !== undefined) await this.#firstRead.catch(throwIfShared);
     const read = this.#client.get(key, { revision: this.#revision, signal: this.#signal });
     if (this.#revision === 0) this.#firstRead = read;
@@ -223,7 +228,7 @@ class Attempt implements ClientTransaction {
       this.#reads.set(name, { key, kv });
       return kv;
     } catch (error) {
-      this.#isCompacted ||= isCompacted(error);
+      if (isCompacted(error)) this.#isCompacted = true;
       throw error;
     } finally {
       this.#firstRead = undefined;

@@ -46,9 +46,12 @@ export async function updateInTurn(
   const read = toRangeRequest(key, {});
   const backoff = new ConflictBackoff(client, method, signal);
   for (;;) {
-    const [kv] = (await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }))).kvs;
+    // `turn.ask` sends a request within the timeout that all calls in the key's queue share.
+    const { kvs } = await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }));
+    const [kv] = kvs;
     const value = await change(kv);
     if (value === undefined) return kv;
+    // A key that does not exist compares as revision 0.
     const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     const keepsLease = ttlSeconds === undefined || (keepsDeadline && kv !== undefined);
     const newLease = keepsLease ? undefined : newKeyLease(connection, ttlSeconds);

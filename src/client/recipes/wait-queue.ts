@@ -100,8 +100,10 @@ async function contend(
     throw ended.aborted ? ended.reason : error;
   } finally {
     group?.leave();
-    const mayExist = lease.isGranted || lease.mayBeGrantedLate;
-    if (acquisition === undefined && mayExist) lease.revoke().then(cancelCleanup, () => undefined);
+    const mayLeaseExist = lease.isGranted || lease.mayBeGrantedLate;
+    const mustRevoke = acquisition === undefined && mayLeaseExist;
+    // If the revocation fails, the cleanup stays registered, so that `client.close()` tries again.
+    if (mustRevoke) lease.revoke().then(cancelCleanup, () => undefined);
     else cancelCleanup();
     end[Symbol.dispose]();
   }
@@ -137,7 +139,10 @@ interface Enqueued {
 /** The read options of the strategies that fetch the most recently created keys. */
 const NEWEST = {
   "newest keys": { keysOnly: true, sortBy: "create", order: "descend" },
-  /** Reads values too, for members that omit leases from keys-only responses (see queue-scan.ts). */
+  /**
+   * Reads values too, for members that omit leases from keys-only responses (see queue-scan.ts). Values may be large,
+   * so it reads only two keys: the entry and its predecessor.
+   */
   "newest pairs": { limit: 2, sortBy: "create", order: "descend" },
 } as const;
 
@@ -167,7 +172,9 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
 function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): SearchStrategy {
   const omitsLeases = own.lease === 0n;
   if (omitsLeases) return "newest pairs";
-  const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
+  if (!page.more) return "newest keys";
+  const contenders = page.kvs.filter((kv) => keys.isContender(kv));
+  const isMostlyData = contenders.length < page.kvs.length / 2;
   return isMostlyData ? "scan" : "newest keys";
 }
 
@@ -195,17 +202,20 @@ interface Wait extends QueueSource {
 async function waitUntilFirst(wait: Wait, first: Position | undefined): Promise<Header | undefined> {
   const { connection, signal, waits } = wait;
   let remaining: Position["remaining"];
-  for (let known = first; ; known = undefined) {
+  let known = first;
+  for (;;) {
     signal.throwIfAborted();
     try {
       const position = known ?? (await readPosition(wait, remaining));
+      known = undefined; // later iterations must read the position again
       const { ahead, header } = position;
       remaining = position.remaining ?? remaining;
       if (ahead === undefined) return header;
       if (!waits) return undefined;
       await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
     } catch (error) {
-      if (!isOutage(error) || !waits) throw error;
+      const shouldRetry = waits && isOutage(error);
+      if (!shouldRetry) throw error;
     }
   }
 }
@@ -266,11 +276,13 @@ function positionIn(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: L
   // If the entry's own key lacks its lease, then either the listing omits leases or a put has detached the lease. The
   // position is then known only if the key was never overwritten and no older key could be a contender.
   const isAloneAndUnchanged = older.length === 0 && own.version <= 1;
-  if (!keys.isContender(own) && !isAloneAndUnchanged) return undefined;
+  const lacksLease = !keys.isContender(own);
+  if (lacksLease && !isAloneAndUnchanged) return undefined;
   const ahead = older
     .sort((one, other) => other.createRevision - one.createRevision)
     .find((kv) => keys.isContender(kv));
-  return ahead === undefined && more ? undefined : { ahead, header };
+  const mayPredecessorBeUnlisted = ahead === undefined && more;
+  return mayPredecessorBeUnlisted ? undefined : { ahead, header };
 }
 
 /** A key of the queue, if there is one, as of the header's revision. */
@@ -285,13 +297,15 @@ export async function firstInQueue(connection: Connection, name: Bytes, { signal
   const oldest = await readQueue(source, { limit: 1, sortBy: "create" });
   const kv = oldest.kvs.find((one) => source.keys.isContender(one));
   if (kv !== undefined || !oldest.more) return { kv, header: oldest.header };
+  // The oldest key is application data. Scan the keys for the first contender, and then fetch its value.
   const { contenders, header } = await scanQueue(source);
   if (contenders[0] === undefined) return { kv: undefined, header };
   try {
     const request = toRangeRequest(contenders[0].key, { revision: header.revision });
     return { kv: (await range(connection, request, { signal })).kvs[0], header };
   } catch (error) {
-    if (!(error instanceof RpcError) || error.code !== "out-of-range") throw error;
+    const isRevisionGone = error instanceof RpcError && error.code === "out-of-range";
+    if (!isRevisionGone) throw error;
     return firstInQueue(connection, name, { signal });
   }
 }
@@ -309,10 +323,13 @@ export async function awaitRemoval(
   let { header } = acquisition;
   while (!signal.aborted) {
     try {
-      if (await awaitDeparture(connection, { key, lease }, { startRevision: header.revision + 1, signal })) break;
+      const hasLeft = await awaitDeparture(connection, { key, lease }, { startRevision: header.revision + 1, signal });
+      if (hasLeft) break;
       // A compaction interrupted the watch, so check the key directly.
       const read = await range(connection, toRangeRequest(key, {}), { signal });
-      if (read.kvs[0]?.createRevision !== revision || read.kvs[0].lease !== lease) break;
+      const [kv] = read.kvs;
+      const isStillQueued = kv !== undefined && kv.createRevision === revision && kv.lease === lease;
+      if (!isStillQueued) break;
       header = read.header;
     } catch (error) {
       if (!isOutage(error)) throw error;

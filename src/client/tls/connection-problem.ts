@@ -28,8 +28,9 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
   if (!attempt.isSecure) return error.message;
   // An error without a code was created by this client, and already has a helpful message.
   if (!("code" in error)) return error.message;
+  const firstLine = error.message.replace(/\n.*/s, "");
   // An error during a write always has the code EPROTO, so only OpenSSL's text identifies it.
-  return handshakeProblem(error.message, attempt) ?? error.message.replace(/\n.*/s, "");
+  return handshakeProblem(error.message, attempt) ?? firstLine;
 }
 
 function handshakeProblem(message: string, attempt: Attempt): string | undefined {

@@ -36,7 +36,8 @@ export class TlsConnector {
    */
   refresh(): void {
     const { ca, cert, key } = this.#options;
-    if (![ca, cert, key].some((source) => typeof source === "object" && "file" in source)) return;
+    const usesFiles = [ca, cert, key].some((source) => typeof source === "object" && "file" in source);
+    if (!usesFiles) return;
     try {
       this.#material = materialOf(this.#options);
     } catch {

@@ -70,7 +70,7 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
   const warnings: string[] = [];
   // As in etcdctl, an incomplete block doesn't make the other CAs unusable.
   const skip = (problem: string): void =>
-    void warnings.push(`tls.ca: ${subjectOf(ca)} ${problem}: that part is ignored`);
+    void warnings.push(`tls.ca: ${describeSource(ca)} ${problem}: that part is ignored`);
   const trusted =
     ca === undefined ? undefined : read("ca", ca, (text) => serverCasIn(text, skip).map(parseCertificate));
   const pem: SecureContextOptions = {};
@@ -90,7 +90,7 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
     return { secureContext, trusted, warnings };
   } catch (error) {
     const problem = weaknessIn(error) ?? `cannot be used: ${messageOf(error)}`;
-    throw new TlsOptionsError("cert", `${subjectOf(cert)} ${problem}`, error);
+    throw new TlsOptionsError("cert", `${describeSource(cert)} ${problem}`, error);
   }
 }
 
@@ -98,24 +98,24 @@ function keyPairOf(cert: PemSource, key: PemSource): { readonly cert: string; re
   const chain = read("cert", cert, certificatesIn);
   const privateKey = read("key", key, privateKeyIn);
   const problem = keyPairProblem(chain, privateKey);
-  if (problem === "foreign-key") throw new TlsOptionsError("key", `${subjectOf(key)} belongs to another certificate`);
+  if (problem === "foreign-key")
+    throw new TlsOptionsError("key", `${describeSource(key)} belongs to another certificate`);
   if (problem === "leaf-not-first")
     throw new TlsOptionsError(
       "cert",
-      `${subjectOf(cert)} must begin with the certificate of the key; move its CAs after it`,
+      `${describeSource(cert)} must begin with the certificate of the key; move its CAs after it`,
     );
   return { cert: chain.join(""), key: pemOf(privateKey) };
 }
 
 function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) => T): T {
   try {
-    return parse(
-      typeof source === "string" || types.isUint8Array(source) ? source : readCredentialFileSync(source.file),
-    );
+    const isContent = typeof source === "string" || types.isUint8Array(source);
+    return parse(isContent ? source : readCredentialFileSync(source.file));
   } catch (error) {
     // An error from reading the file already includes the path in its message.
     if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, messageOf(error), error);
-    throw new TlsOptionsError(option, `${subjectOf(source)} ${error.message}${hintFor(source)}`, error);
+    throw new TlsOptionsError(option, `${describeSource(source)} ${error.message}${hintFor(source)}`, error);
   }
 }
 
@@ -125,6 +125,7 @@ function hintFor(source: PemSource): string {
   return isPath ? `; a file is given as { file: ${JSON.stringify(source)} }` : "";
 }
 
-function subjectOf(source: PemSource | undefined): string {
+/** Names a PEM source in an error message. */
+function describeSource(source: PemSource | undefined): string {
   return typeof source === "object" && "file" in source ? source.file : "the text";
 }

@@ -47,8 +47,10 @@ export async function* history(
   const { header } = await range(connection, toRangeRequest(key, { ...selection, countOnly: true }), { signal });
   const keys = keyRange(key, selection);
   const to = header.revision;
+  // Set once the server has turned out not to report progress reliably.
   let noProgress: NoProgressError | undefined;
-  for (let from = EMPTY_REVISION + 1; from <= to; ) {
+  let from = EMPTY_REVISION + 1;
+  while (from <= to) {
     const replay = { keys, from, to, signal };
     const changes = noProgress ? replayAllKeys(connection, replay, noProgress) : replayKeys(connection, replay);
     try {

@@ -66,6 +66,8 @@ const PROGRESS_EVERY_MS = 2000;
  * error for each and never responds.
  */
 const WATCH_ID = 1n;
+/** Replaces a missing key in a read, because a Range request must have a key. */
+const SMALLEST_KEY = Uint8Array.of(0);
 
 /**
  * @internal Yields the `created` response once, followed by the watch's events. Each revision is delivered completely
@@ -86,41 +88,48 @@ export async function* watchMessages(
   const history = new WatchedHistory();
   const createDeadlineMs = performance.now() + connection.requestTimeoutMs;
   let isLost = false;
+  let retriesSinceResponse = 0;
   try {
-    for (let losses = 0; !signal.aborted; losses += 1) {
+    while (!signal.aborted) {
       let reason = "the member closed the connection";
       let token: Token | undefined;
       let slot: Disposable | undefined;
       try {
-        // If a new watch gets no limiter slot before its deadline, it tries once without a slot. It can then report the
-        // actual error that is holding up the other watches.
+        // The limiter bounds how many watches are being created at once. If a new watch gets no slot before its
+        // deadline, it tries once without a slot, so that it can report the error that is holding up the others.
         const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
         slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
         if (signal.aborted) break;
         token = connection.token();
-        for await (const response of watchOnOneStream(connection, position.resumeRequest(request), {
-          ...options,
-          signal,
-        })) {
-          slot?.[Symbol.dispose]();
-          const isFirst = !position.isCreated;
+        const responses = watchOnOneStream(connection, position.resumeRequest(request), { ...options, signal });
+        for await (const response of responses) {
+          slot?.[Symbol.dispose](); // the first response frees the slot; later calls do nothing
           const { created, header } = response;
-          const hasResumed = created && !isFirst;
-          if (hasResumed && header) await history.requireSame(connection, request.key ?? new Uint8Array(1), header);
-          if (header) history.note(header);
+          const hasResumed = created && position.isCreated;
+          if (header) {
+            // This throws RestoredError if the cluster was restored while the watch was disconnected.
+            if (hasResumed) await history.requireSame(connection, request.key ?? SMALLEST_KEY, header);
+            history.note(header);
+          }
           if (isLost) resumed?.();
           isLost = false;
           const message = position.take(response);
-          losses = 0;
+          retriesSinceResponse = 0;
           if (message === undefined || hasResumed) continue;
-          if (message.created || message.events.length > 0 || request.progressNotify === true) yield message;
+          const isProgress = !message.created && message.events.length === 0;
+          if (isProgress && request.progressNotify !== true) continue;
+          yield message;
         }
       } catch (error) {
         if (signal.aborted) break;
         if (!(error instanceof RpcError)) throw error;
-        if (NON_RETRYABLE_CODES.includes(error.code) && !connection.refusesToken(error, token)) throw error;
-        const mayRetry = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
-        if (!position.isCreated && !mayRetry) throw error;
+        if (NON_RETRYABLE_CODES.includes(error.code)) {
+          // A rejected auth token is the exception. `refusesToken` discards it, so the retry authenticates again.
+          const wasTokenRejected = connection.refusesToken(error, token);
+          if (!wasTokenRejected) throw error;
+        }
+        const mayRetryCreation = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
+        if (!position.isCreated && !mayRetryCreation) throw error;
         reason = error.message;
       } finally {
         slot?.[Symbol.dispose]();
@@ -129,7 +138,8 @@ export async function* watchMessages(
         isLost = true;
         lost?.(reason);
       }
-      const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses);
+      const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** retriesSinceResponse);
+      retriesSinceResponse++;
       await within(undefined, { timeMs: performance.now() + pauseMs, signals: [signal] });
     }
   } finally {
@@ -138,7 +148,8 @@ export async function* watchMessages(
   // If a failure closed the connection (see `Connection.fail`), throw. A watch ends normally only at the caller's
   // request.
   const { ended } = connection;
-  if (signal.reason === ended.reason && ended.reason instanceof RpcError) throw closedError(ended);
+  const wasEndedByConnection = signal.reason === ended.reason;
+  if (wasEndedByConnection && ended.reason instanceof RpcError) throw closedError(ended);
 }
 
 /** Creates the watch on a new gRPC stream, and yields its responses until the stream ends or fails. */
@@ -186,6 +197,7 @@ async function* watchOnOneStream(
           progress ??= new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
       }
       progress?.heard();
+      // Report the id that the caller requested, instead of the internal id.
       if (response.watchId === WATCH_ID) response.watchId = request.watchId ?? 0n;
       yield response;
     }
@@ -235,15 +247,17 @@ class WatchPosition {
       for (const event of response.events) this.#fragments.push(event);
       return undefined;
     }
+    // Reassemble the message, and drop any events before the watch's position.
     const events = [...this.#fragments, ...response.events].filter(
       (event) => (event.kv?.modRevision ?? 0n) >= this.#next,
     );
     const isProgress = this.#fragments.length === 0 && response.events.length === 0;
     this.#fragments = [];
+    const wereAllDropped = !isProgress && events.length === 0;
     // A message without events says that all events up to its revision have been sent.
     const delivered = isProgress ? revision : (events.at(-1)?.kv?.modRevision ?? 0n);
     if (delivered >= this.#next) this.#next = delivered + 1n;
-    return events.length === 0 && !isProgress ? undefined : { ...response, events };
+    return wereAllDropped ? undefined : { ...response, events };
   }
 }
 
@@ -252,6 +266,8 @@ function cancellation(response: WatchResponse): RpcError {
   if (response.compactRevision > 0n) return new CompactedError(Number(response.compactRevision));
   const reason = response.cancelReason === "" ? "etcdserver: watch canceled" : response.cancelReason;
   // A member includes the status code in the reason. For known errors, etcd's gRPC proxy sends only the message.
-  const [, name = "", text = reason] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
+  const status = /^rpc error: code = (?<name>\w+) desc = (?<text>.*)$/.exec(reason)?.groups;
+  const name = status?.["name"] ?? "";
+  const text = status?.["text"] ?? reason;
   return new RpcError(CODE_BY_NAME.get(name) ?? etcdCodeOf(text) ?? "invalid-argument", text);
 }

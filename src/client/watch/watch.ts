@@ -20,6 +20,7 @@ import {
   keyRange,
   toHeader,
 } from "../kv/key-value.ts";
+import { toInt64 } from "../kv/options.ts";
 import { type WatchMessagesOptions, watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
@@ -99,6 +100,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
         this.#isInterrupted = false;
       },
     });
+    // Start the watch now, without waiting for a loop. Its first message confirms the creation.
     this.#created = this.#messages.next();
     this.#created.catch(() => this.close()); // ready() and the iteration report the error
   }
@@ -159,7 +161,7 @@ export function changeOf({ header, events }: WatchResponse): WatchedChange {
 function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<typeof WatchCreateRequestSchema> {
   return {
     ...keyRange(key, options),
-    startRevision: BigInt(options.startRevision ?? 0),
+    startRevision: toInt64(options.startRevision),
     progressNotify: isOn(options.progressNotify),
     filters: filtersOf(options.without),
     prevKv: isOn(options.prevKv),
