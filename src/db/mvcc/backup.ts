@@ -91,7 +91,10 @@ export function timeIn(file: BoltFile): BackupTime | undefined {
   const rows = originRows(file);
   const clusterMs = rows.get("timeOfCluster");
   const wallMs = rows.get("timeOfWall");
-  if (clusterMs === undefined || leaseBucketOf(file) !== DEADLINES_BUCKET) return undefined;
+  if (clusterMs === undefined) return undefined;
+  const hasCurrentDeadlines = leaseBucketOf(file) === DEADLINES_BUCKET;
+  if (!hasCurrentDeadlines) return undefined;
+  // A number with up to 15 digits is a safe integer.
   if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? ""))) throw new BoltError("its time is damaged");
   return { clusterMs: Number(clusterMs), wallMs: Number(wallMs) };
 }
@@ -130,10 +133,11 @@ function* bucketsOf(
   yield { name: "key", rows: view.range("key", {}) };
   yield { name: "lease", rows: withoutDeadlines(view.range("lease", {})) };
   if (hasDeadlines) yield { name: DEADLINES_BUCKET, rows: view.range("lease", {}) };
-  const meta = COMPACTION_NAMES.flatMap((name): readonly Row[] => {
+  const meta: Row[] = [];
+  for (const name of COMPACTION_NAMES) {
     const main = readNumber(view, name);
-    return main === undefined ? [] : [[bytesOf(name), revisionKey({ main, sub: 0 })]];
-  });
+    if (main !== undefined) meta.push([bytesOf(name), revisionKey({ main, sub: 0 })]);
+  }
   yield { name: "meta", rows: meta };
 }
 
@@ -189,7 +193,8 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
 export function revisionIn(file: BoltFile): number {
   let revision = 1;
   for (const [key, value] of file.rows("key")) revision = checkedRevision(key, value);
-  return Math.max(revision, ...Array.from(compactionsIn(file), ([, main]) => main));
+  for (const [, compacted] of compactionsIn(file)) revision = Math.max(revision, compacted);
+  return revision;
 }
 
 /** Yields the finished and the scheduled compaction revision, if the file has them. */

@@ -146,19 +146,24 @@ function addPut({ puts, deletes }: Changes, key: KeyText): boolean {
  * be deleted before `ops`. The ranges that `ops` may delete are appended to it.
  */
 function mayKeepDeleted(ops: readonly RequestOp[], deleted: KeyInterval[]): boolean {
-  return ops.some(({ type, request }) => {
-    if (type === "txn") return mayEitherKeepDeleted(request, deleted);
-    if (type === "delete-range") deleted.push(keyInterval(request.key, request.rangeEnd));
-    if (type !== "put" || !needsExistingKey(request)) return false;
-    const key = textOf(request.key);
-    return deleted.some((range) => inRange(range, key));
-  });
+  for (const { type, request } of ops) {
+    if (type === "txn") {
+      if (mayEitherKeepDeleted(request, deleted)) return true;
+    } else if (type === "delete-range") {
+      deleted.push(keyInterval(request.key, request.rangeEnd));
+    } else if (type === "put" && needsExistingKey(request)) {
+      const key = textOf(request.key);
+      if (deleted.some((range) => inRange(range, key))) return true;
+    }
+  }
+  return false;
 }
 
 /** Applies `mayKeepDeleted` to both branches of a nested transaction. Neither sees the other's deletions. */
 function mayEitherKeepDeleted({ success, failure }: TxnRequest, deleted: KeyInterval[]): boolean {
   const before = deleted.length;
   if (mayKeepDeleted(success, deleted)) return true;
+  // Set the success branch's deletions aside while the failure branch is checked.
   const bySuccess = deleted.splice(before);
   if (mayKeepDeleted(failure, deleted)) return true;
   for (const range of bySuccess) deleted.push(range);

@@ -52,15 +52,18 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
 export function continueCompaction(state: StoreState, chunkSize: number, counts = { compacted: 0 }): boolean {
   if (state.compaction === undefined) return true;
   if (isCompactionHeld(state)) return false;
+  // `from` is the next key to visit, or undefined after the last key. `dropped` holds the revisions that have left the
+  // index, but whose records are not deleted yet.
   let { revision, from, dropped } = state.compaction;
   // A scan that has visited no key yet can skip ahead to the newest compaction revision.
   const isStarting = from === "";
   if (isStarting && !hasReaderBelow(state, state.compactRevision)) revision = state.compactRevision;
   if (dropped.length === 0 && from !== undefined) {
-    ({ dropped, next: from } = state.index.compact(revision, { from, chunkSize }));
+    const chunk = state.index.compact(revision, { from, chunkSize });
+    from = chunk.next;
     // The loop below takes chunks from the end, so reversing deletes a key's oldest records first. If a tombstone were
     // deleted before its puts, a store that is reopened or sent to a follower in between would resurrect the key.
-    dropped.reverse();
+    dropped = chunk.dropped.reverse();
   }
   // A single key may have dropped a million revisions, so the deletions are limited separately.
   for (const record of dropped.splice(-chunkSize)) {
@@ -72,6 +75,7 @@ export function continueCompaction(state: StoreState, chunkSize: number, counts 
   return state.compaction === undefined;
 }
 
+/** Deletes a record, and reports its checksum to the state hashes that were requested during the compaction. */
 function deleteRecord({ buffer, pendingHashes }: StoreState, record: Dropped): void {
   const checksumBefore = buffer.checksum;
   buffer.remove("key", revisionKey(record, record.tombstone ? "tombstone" : "put"));

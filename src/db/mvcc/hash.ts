@@ -32,13 +32,14 @@ export function* hashKv(state: StoreState, revision: number, budget = new StepBu
   if (revision > 0 && revision < compactRevision) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
   const hashRevision = revision > 0 ? revision : state.revision;
-  const reading = { at: compactRevision };
+  const reading = { at: compactRevision }; // holds back later compactions while the records are read
   state.openReads.add(reading);
   try {
     // If no key exists at hashRevision, etcd includes everything that was visible at the compaction revision.
     const seenAt = (yield* isAnyAlive(state, hashRevision, budget)) ? hashRevision : compactRevision;
     const hash = yield* hashRecords(state, { hashRevision, compactRevision, seenAt }, budget);
-    return typeof hash === "number" ? { hash, compactRevision, hashRevision } : hash;
+    if (typeof hash !== "number") return hash; // a refusal
+    return { hash, compactRevision, hashRevision };
   } finally {
     state.openReads.delete(reading);
   }
@@ -66,13 +67,14 @@ function* hashRecords(
   for (let from: Uint8Array | undefined = NO_BYTES; from !== undefined; ) {
     if (state.isReplaced) return refuse("store-replaced");
     const rows: Iterable<Row> = state.buffer.range("key", { from, to });
-    from = undefined;
+    from = undefined; // this is the last step, unless its budget runs out
     for (const [row, record] of rows) {
       if (isHashed(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
-      if (!budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) continue;
-      // The table may change while we yield, so the next step opens a new iterator just after this row.
-      from = concatBytes([row, new Uint8Array(1)]);
-      break;
+      if (budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) {
+        // The table may change while we yield, so the next step opens a new iterator just after this row.
+        from = concatBytes([row, new Uint8Array(1)]);
+        break;
+      }
     }
     if (from !== undefined) yield;
   }

@@ -35,8 +35,12 @@ export interface Walk {
   readonly isDescending?: boolean;
   /** The number of histories that may still be visited. The walk decrements it, and stops at 0. */
   visitsLeft: number;
-  /** Called for a subtree that lies entirely in the range. Return true to skip the subtree's keys. */
-  skips(summary: Summary): boolean;
+  /** Stops the walk early if it returns true. It is called before each visit. */
+  shouldStop?(): boolean;
+  /** Whether to skip the keys of a subtree. It is called only for subtrees that lie entirely in the range. */
+  canSkip?(summary: Summary): boolean;
+  /** Called for each subtree that is skipped. */
+  onSkip?(summary: Summary): void;
   visit(history: KeyHistory): void;
 }
 
@@ -55,8 +59,13 @@ class TreeNode implements Summary {
     this.children = children;
     this.keys = children.map(({ key }) => key);
     for (const child of children) {
-      this.size += child instanceof TreeNode ? child.size : 1;
-      this.liveKeys += child instanceof TreeNode ? child.liveKeys : Number(child.isLive);
+      if (child instanceof TreeNode) {
+        this.size += child.size;
+        this.liveKeys += child.liveKeys;
+      } else {
+        this.size++;
+        if (child.isLive) this.liveKeys++;
+      }
       this.stableSince = Math.max(this.stableSince, child.stableSince);
     }
   }
@@ -179,10 +188,14 @@ function remove(node: TreeNode, key: KeyText): void {
   node.size--;
   if (!(child instanceof TreeNode)) {
     assert(child?.key === key && !child.isLive, "only the history of a deleted key is removed");
-    return node.splice(at, 1);
+    node.splice(at, 1);
+    return;
   }
   remove(child, key);
-  if (child.size === 0) return node.splice(at, 1);
+  if (child.size === 0) {
+    node.splice(at, 1);
+    return;
+  }
   node.keys[at] = child.key;
   mergeIfSmall(node, at);
   if (at > 0) mergeIfSmall(node, at - 1);
@@ -190,25 +203,32 @@ function remove(node: TreeNode, key: KeyText): void {
 
 /** Merges the child at position `at` with its right neighbour, if together they are small enough. */
 function mergeIfSmall(node: TreeNode, at: number): void {
-  const one = node.children[at];
-  const next = node.children[at + 1];
-  if (one instanceof TreeNode && next instanceof TreeNode && one.children.length + next.children.length <= MERGED_MAX)
-    node.splice(at, 2, new TreeNode(one.children.concat(next.children)));
+  const left = node.children[at];
+  const right = node.children[at + 1];
+  if (!(left instanceof TreeNode && right instanceof TreeNode)) return;
+  if (left.children.length + right.children.length > MERGED_MAX) return;
+  node.splice(at, 2, new TreeNode(left.children.concat(right.children)));
 }
 
 /** Walks the subtree of `node`; see `HistoryTree.walk`. `endsInRange` means that all its keys are below `walk.to`. */
 function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | undefined {
   const { children, keys } = node;
   const beginsInRange = node.key >= walk.from;
-  if (beginsInRange && endsInRange && walk.skips(node)) return undefined;
+  if (beginsInRange && endsInRange && walk.canSkip?.(node)) {
+    walk.onSkip?.(node);
+    return undefined;
+  }
+  if (children.length === 0) return undefined; // the root of an empty tree
+  // The positions of the first and the last child that may have keys in the range.
   const first = beginsInRange ? 0 : node.positionOf(walk.from);
   const last = endsInRange ? keys.length - 1 : node.positionOf(walk.to);
   const { isDescending = false } = walk;
-  for (let step = 0; first + step <= last && step < children.length; step++) {
+  for (let step = 0; step <= last - first; step++) {
     const at = isDescending ? last - step : first + step;
     const child = children[at] as Child;
     if (child instanceof TreeNode) {
-      const next = walkBelow(child, walk, endsInRange || at < last);
+      const childEndsInRange = endsInRange || at < last;
+      const next = walkBelow(child, walk, childEndsInRange);
       if (next !== undefined) return next;
       continue;
     }
@@ -216,7 +236,7 @@ function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | 
     if (at === first && child.key < walk.from) continue;
     if (at === last && child.key >= walk.to) continue;
     // Resume at this key. `to` is exclusive, so a descending walk needs the key's immediate successor.
-    if (walk.visitsLeft <= 0) return isDescending ? `${child.key}\0` : child.key;
+    if (walk.visitsLeft <= 0 || walk.shouldStop?.()) return isDescending ? `${child.key}\0` : child.key;
     walk.visitsLeft--;
     walk.visit(child);
   }

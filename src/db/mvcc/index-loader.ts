@@ -43,6 +43,7 @@ export class IndexLoader {
   /** Adds the next record. Returns the index's own copy of the key, as KeyIndex.put does. */
   restore(key: KeyText, revision: Revision, record: "tombstone" | PutNumbers): KeyText {
     const history = this.historyOf(key);
+    // If the key is not live, its preceding records may have been compacted. The `restore` methods allow for that.
     if (record === "tombstone") {
       if (history.isLive) history.tombstone(revision);
       else history.restoreTombstone(revision);
@@ -65,8 +66,8 @@ export class IndexLoader {
     const full = this.partitionAt(this.current);
     if (full.size < PARTITION_KEYS_MAX) return false;
     const sorted = full.takeSorted();
-    const newest = countWhile(sorted, ({ key }) => key < this.lastKey);
-    const cut = Math.min(Math.max(newest, SPLIT_KEYS_MIN), sorted.length - SPLIT_KEYS_MIN);
+    const lastKeyPosition = countWhile(sorted, ({ key }) => key < this.lastKey);
+    const cut = Math.min(Math.max(lastKeyPosition, SPLIT_KEYS_MIN), sorted.length - SPLIT_KEYS_MIN);
     const border = sorted[cut]?.key;
     assert(border !== undefined, "a split leaves keys on both sides");
     const lower = new Partition({ from: full.from, to: border }, sorted.slice(0, cut));
@@ -90,7 +91,8 @@ export class IndexLoader {
     if (key < from || key >= to) this.current = countWhile(this.ends, (end) => end <= key);
     this.lastKey = key;
     const history = this.partitionAt(this.current).historyOf(key);
-    if (history.isEmpty) {
+    const isNewKey = history.isEmpty;
+    if (isNewKey) {
       this.keys++;
       this.keyBytes += key.length;
     }
@@ -140,7 +142,8 @@ class Partition {
     const { histories, slots } = this;
     this.histories = [];
     this.slots = undefined;
-    return slots === undefined ? histories : histories.sort((a, b) => (a.key < b.key ? -1 : 1));
+    const isSorted = slots === undefined;
+    return isSorted ? histories : histories.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
   private hashAll(): Uint16Array {

@@ -87,7 +87,9 @@ export class KeyHistory {
   }
 
   put(revision: Revision, recordBytes: number): void {
-    this.add(revision, { created: this.isLive ? this.created : revision.main, version: this.version + 1, recordBytes });
+    const created = this.isLive ? this.created : revision.main;
+    const version = this.isLive ? this.version + 1 : 1;
+    this.add(revision, { created, version, recordBytes });
   }
 
   tombstone(revision: Revision): void {
@@ -119,7 +121,7 @@ export class KeyHistory {
       return { key, main, sub, createRevision, version, recordBytes };
     }
     const older = this.older ?? [];
-    const change = endOfRevision(older, at) - WIDTH;
+    const change = endOfRevision(older, at) - WIDTH; // the offset of the last change up to `at`; negative if none
     const field = (place: number): number => older[change + place] ?? 0;
     if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
     const main = field(MAIN);
@@ -133,7 +135,7 @@ export class KeyHistory {
    * after it, because a watcher that starts at `at` must still see the deletion.
    */
   compact(at: number, dropped: Dropped[]): void {
-    if (this.older === undefined && this.outlives(at)) return;
+    if (this.older === undefined && this.outlives(at)) return; // the only change is kept
     const changes = (this.older ?? []).concat(this.main, this.sub, this.created, this.version);
     const kept = firstKept(changes, at);
     let deletedAt = 0;
@@ -147,8 +149,10 @@ export class KeyHistory {
       const obsoleteAt = Math.max(supersededAt, deletedAt + 1);
       dropped.push({ main, sub: changes[change + SUB] ?? 0, tombstone, obsoleteAt });
     }
+    if (kept === 0) return; // nothing was dropped
     if (kept === changes.length) this.main = 0; // every change was dropped
-    if (kept > 0) this.older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
+    const newestOffset = changes.length - WIDTH; // that change is stored in the fields, not in `older`
+    this.older = kept < newestOffset ? changes.slice(kept, newestOffset) : undefined;
   }
 
   private add({ main, sub }: Revision, { created, version, recordBytes }: PutNumbers): void {
@@ -183,10 +187,11 @@ function endOfRevision(changes: readonly number[], main: number): number {
 /** The offset of the first change that a compaction at `at` keeps. */
 function firstKept(changes: readonly number[], at: number): number {
   const end = endOfRevision(changes, at);
+  // A tombstone at exactly `at` is kept for watchers.
   for (let change = endOfRevision(changes, at - 1); change < end; change += WIDTH) {
     if (changes[change + VERSION] === TOMBSTONE) return change;
   }
-  if (end === 0) return 0;
+  if (end === 0) return 0; // all changes are above `at`
   const newest = end - WIDTH; // the change that a read at `at` sees
   return changes[newest + VERSION] === TOMBSTONE ? end : newest;
 }

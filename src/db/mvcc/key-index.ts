@@ -1,5 +1,11 @@
 // The in-memory index: all keys in order, each with its history. It is rebuilt from the engine's records when a store
 // is opened (index-loader.ts), because keeping it in the engine would add a read to every put.
+//
+// The keys are in a B+ tree. Each subtree has a Summary, which often makes it unnecessary to visit its keys:
+//
+//   liveKeys      the number of keys that exist now
+//   size          that number plus the deleted keys that have not been compacted
+//   stableSince   no key was created or deleted after this revision, so `liveKeys` is valid from this revision on
 import { assert } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
 import { HistoryTree, type Summary } from "./history-tree.ts";
@@ -54,9 +60,11 @@ interface Tally {
 
 /** Decides which keys `tally` counts. */
 interface Criterion {
-  /** Returns the number of matching keys in a subtree, or undefined if its keys must be checked one by one. */
-  ofSummary(summary: Summary): number | undefined;
-  counts(history: KeyHistory): boolean;
+  /** Whether a subtree can be counted from its summary. If not, its keys are checked one by one. */
+  canSkip(summary: Summary): boolean;
+  /** Returns the number of matching keys in a subtree that can be skipped. */
+  countOf(summary: Summary): number;
+  matches(history: KeyHistory): boolean;
 }
 
 export class KeyIndex {
@@ -108,13 +116,17 @@ export class KeyIndex {
     { at, keysMax, isDescending = false }: Chunk & { readonly isDescending?: boolean },
     act: (version: Version) => void,
   ): KeyText | undefined {
-    const visit = (history: KeyHistory | undefined): undefined => {
+    const visit = (history: KeyHistory | undefined): void => {
       const version = history?.at(at);
       if (version !== undefined) act(version);
     };
-    if (to === undefined) return visit(this.find(from));
-    const skips = ({ liveKeys, stableSince }: Summary): boolean => liveKeys === 0 && stableSince <= at;
-    return this.histories.walk({ from, to, isDescending, visitsLeft: keysMax, skips, visit });
+    const isSingleKey = to === undefined;
+    if (isSingleKey) {
+      visit(this.find(from));
+      return undefined;
+    }
+    const hasNoVisibleKeys = ({ liveKeys, stableSince }: Summary): boolean => liveKeys === 0 && stableSince <= at;
+    return this.histories.walk({ from, to, isDescending, visitsLeft: keysMax, canSkip: hasNoVisibleKeys, visit });
   }
 
   /**
@@ -123,8 +135,9 @@ export class KeyIndex {
    */
   count(range: KeyInterval, { at, keysMax }: Chunk): Tally {
     return this.tally(range, keysMax, {
-      ofSummary: ({ liveKeys, stableSince }) => (stableSince <= at ? liveKeys : undefined),
-      counts: (history) => history.existsAt(at),
+      canSkip: (summary) => summary.stableSince <= at,
+      countOf: (summary) => summary.liveKeys,
+      matches: (history) => history.existsAt(at),
     });
   }
 
@@ -134,8 +147,10 @@ export class KeyIndex {
    */
   countRetained(range: KeyInterval, { at, keysMax }: Chunk, { isFinished }: { readonly isFinished: boolean }): Tally {
     return this.tally(range, keysMax, {
-      ofSummary: ({ size, liveKeys }) => (isFinished || size === liveKeys ? size : undefined),
-      counts: (history) => history.outlives(at),
+      // A compaction removes only deleted keys, so a subtree that has none keeps its size.
+      canSkip: (summary) => isFinished || summary.size === summary.liveKeys,
+      countOf: (summary) => summary.size,
+      matches: (history) => history.outlives(at),
     });
   }
 
@@ -186,10 +201,9 @@ export class KeyIndex {
     const visit = (history: KeyHistory): void => {
       history.compact(at, dropped);
       if (history.isEmpty) empty.push(history.key);
-      if (dropped.length >= chunkSize) walk.visitsLeft = 0;
     };
-    const walk = { from, to: END_OF_KEYS, visitsLeft: chunkSize, skips: () => false, visit };
-    const next = this.histories.walk(walk);
+    const shouldStop = (): boolean => dropped.length >= chunkSize;
+    const next = this.histories.walk({ from, to: END_OF_KEYS, visitsLeft: chunkSize, shouldStop, visit });
     this.recent = undefined;
     for (const key of empty) {
       this.histories.remove(key);
@@ -203,18 +217,16 @@ export class KeyIndex {
     return this.recent;
   }
 
-  private tally(range: KeyInterval, keysMax: number, { ofSummary, counts }: Criterion): Tally {
+  private tally(range: KeyInterval, keysMax: number, { canSkip, countOf, matches }: Criterion): Tally {
     const { from, end: to } = spanOf(range);
     let count = 0;
-    const skips = (summary: Summary): boolean => {
-      const known = ofSummary(summary);
-      count += known ?? 0;
-      return known !== undefined;
+    const onSkip = (summary: Summary): void => {
+      count += countOf(summary);
     };
     const visit = (history: KeyHistory): void => {
-      if (counts(history)) count++;
+      if (matches(history)) count++;
     };
-    const next = this.histories.walk({ from, to, visitsLeft: keysMax, skips, visit });
+    const next = this.histories.walk({ from, to, visitsLeft: keysMax, canSkip, onSkip, visit });
     return { count, next };
   }
 }

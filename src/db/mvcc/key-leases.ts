@@ -90,7 +90,8 @@ export class KeyLeases {
 
   /** Returns up to `countMax` orphans whose sequence number is at most `last`, oldest first. */
   orphansUpTo(last: number, countMax: number): LeaseId[] {
-    return this.orphans.getRange(0, last, true, countMax).map(([, id]) => id);
+    const includesLast = true;
+    return this.orphans.getRange(0, last, includesLast, countMax).map(([, id]) => id);
   }
 
   clear(): void {

@@ -3,7 +3,8 @@
 //
 // There are two kinds of leases. An "ordinary" lease is etcd's: it can be renewed, and can have any number of keys. A
 // "key lease" (key-leases.ts) is granted by a put with a TTL, and has one key and a deadline. A key lease is converted
-// to an ordinary lease when it is renewed, or when a put attaches another key to it.
+// to an ordinary lease when it is renewed, or when a put attaches another key to it. A key lease that has lost its key
+// is an "orphan"; its field `orphan` is 0 until then.
 import { assert } from "../../base/index.ts";
 import { BarredIds } from "./barred-ids.ts";
 import type { KeyText } from "./bytes.ts";
@@ -39,6 +40,7 @@ export const ATTACHED_KEY_BYTES = 100;
 /** Holds all leases. Invariant: a key is attached to at most one lease, and that lease exists. */
 export class Lessor {
   readonly keyLeases = new KeyLeases();
+  /** The lease ids that puts temporarily may not grant, so that a delayed duplicate cannot revive a revoked lease. */
   readonly barred: BarredIds;
   /** The key leases that the current command has converted to ordinary leases, in their state before the conversion. */
   converted: Lease[] = [];
@@ -138,9 +140,9 @@ export class Lessor {
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
   keysSeenOf(id: LeaseId): Iterable<KeyText> {
     if (this.leaseBeforeTxn.size === 0) return this.keysOf(id);
-    const unchanged = [...this.keysOf(id)].filter((key) => !this.leaseBeforeTxn.has(key));
-    const changed = this.leaseBeforeTxn.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
-    return [...unchanged, ...changed].sort(compareTexts);
+    const keys = [...this.keysOf(id)].filter((key) => !this.leaseBeforeTxn.has(key));
+    for (const [key, previousLease] of this.leaseBeforeTxn.entries()) if (previousLease === id) keys.push(key);
+    return keys.sort(compareTexts);
   }
 
   beginCommand(): void {
@@ -208,7 +210,10 @@ export class Lessor {
    */
   checkpoint(id: LeaseId, remainingSeconds: number): void {
     const keyLease = this.keyLeases.get(id);
-    if (keyLease !== undefined && remainingSeconds === 0) return this.makeOrdinary(keyLease);
+    if (keyLease !== undefined && remainingSeconds === 0) {
+      this.makeOrdinary(keyLease);
+      return;
+    }
     const held = this.leasesById.get(id);
     if (held === undefined) return; // it was revoked meanwhile
     held.lease = { ...held.lease, remainingSeconds };
@@ -221,10 +226,9 @@ export class Lessor {
     assert(isEmpty, "a lease is revoked after its keys were deleted");
     if (keyLease !== undefined) {
       this.keyLeases.delete(keyLease);
-      return this.buffer.change(
-        { table: "lease", key: leaseKey(id), value: undefined },
-        encodeLease(asLease(keyLease)),
-      );
+      const previousRow = encodeLease(asLease(keyLease)); // passing it saves a read from the engine
+      this.buffer.change({ table: "lease", key: leaseKey(id), value: undefined }, previousRow);
+      return;
     }
     this.leasesById.delete(id);
     this.buffer.remove("lease", leaseKey(id));
@@ -243,7 +247,8 @@ export class Lessor {
       return;
     }
     const keyLease = this.keyLeases.get(id);
-    if (keyLease?.key === key) {
+    const isOwnKeyLease = keyLease?.key === key; // set up by `grantToKey` or `restoreKey`
+    if (isOwnKeyLease) {
       keyLease.key = key; // an equal string, but this copy is shared with the index, which saves memory
       this.leaseByKey.set(key, keyLease.id);
       return;

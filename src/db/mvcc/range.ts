@@ -109,17 +109,22 @@ export class RangeCursor {
   *prepare(budget: StepBudget): Steps<void> {
     const { countOnly = false, limit = 0 } = this.request;
     const { from, to } = this.range;
-    if (to !== undefined && (countOnly || isInOrderOfKeys(this.request))) {
+    const isSingleKey = to === undefined;
+    if (!isSingleKey && (countOnly || isInOrderOfKeys(this.request))) {
       // Nothing needs sorting or filtering, so only count the keys. `next` looks them up as it goes.
       const { counts, revision } = this.state;
       const counted = { from, to, at: this.at };
+      // A limited read of a past revision is probably one page of many, so it can reuse the previous page's count.
       const isPage = limit > 0 && this.at < revision;
       if (isPage) this.count = yield* counts.countingPage(counted, budget);
       else this.count = yield* counts.counting(counted, budget);
       this.more = limit > 0 && !countOnly && this.count > limit;
       if (!countOnly) this.start = { found: [], rest: this.range };
-      return this.rewind();
+      this.rewind();
+      return;
     }
+
+    // Otherwise visit every key now, and keep the versions that the result may need.
     const wanted = versionsNeeded(this.request);
     const matching: Version[] = [];
     const collect = (version: Version): void => {
@@ -147,7 +152,8 @@ export class RangeCursor {
 
   /** Whether `next` has returned everything. */
   get isDone(): boolean {
-    return this.remaining === 0 || (this.position === this.found.length && this.rest === undefined);
+    const isExhausted = this.position === this.found.length && this.rest === undefined;
+    return isExhausted || this.remaining === 0;
   }
 
   /** Returns the next chunk of records. A chunk of only deleted keys is empty, so use `isDone` to detect the end. */
@@ -166,12 +172,15 @@ export class RangeCursor {
   nextLengths(limits: ChunkLimits): readonly number[] | Refused {
     const lengthOf = (found: Found): number => {
       const isIndexEntry = !("value" in found);
-      if (isIndexEntry && this.request.keysOnly !== true && found.recordBytes > 0) return found.recordBytes;
+      const isLengthKnown = isIndexEntry && found.recordBytes > 0;
+      // The known length includes the value, which `keysOnly` leaves out.
+      if (isLengthKnown && this.request.keysOnly !== true) return found.recordBytes;
       return lengthOfKeyValue(this.recordOf(found));
     };
     return this.advance(limits, lengthOf, (length) => length);
   }
 
+  /** Moves the cursor over the next chunk, and converts each key with `itemOf`. `bytesOf` counts towards `bytesMax`. */
   private advance<Item>(
     { keysMax, bytesMax }: ChunkLimits,
     itemOf: (found: Found) => Item,
@@ -182,20 +191,23 @@ export class RangeCursor {
     if (this.at < compactRevision && !openReads.has(this)) return refuse("compacted");
     if (this.position === this.found.length) this.findMore();
     const items: Item[] = [];
-    for (let bytes = 0; items.length < keysMax && bytes < bytesMax && this.remaining > 0; this.remaining--) {
+    let bytes = 0;
+    while (items.length < keysMax && bytes < bytesMax && this.remaining > 0) {
       const found = this.found[this.position];
       if (found === undefined) break;
       this.position++;
       const item = itemOf(found);
       bytes += bytesOf(item);
       items.push(item);
+      this.remaining--;
     }
     return items;
   }
 
   private recordOf(found: Found): StoredKeyValue {
     const { keysOnly = false } = this.request;
-    if ("value" in found) return keysOnly ? withoutValue(found) : found;
+    const isAlreadyRead = "value" in found;
+    if (isAlreadyRead) return keysOnly ? withoutValue(found) : found;
     if (!keysOnly) return this.read(found);
     const fromMemory = newestKey(this.state, found);
     return fromMemory ?? withoutValue(this.read(found));
@@ -214,13 +226,14 @@ export class RangeCursor {
       return yield* sortInSteps(versions, (a, b) => sign * compareVersions(a, b, sortTarget), budget);
     const kvs: StoredKeyValue[] = [];
     for (const version of versions) {
-      if (this.state.isReplaced) return [];
+      if (this.state.isReplaced) return []; // a snapshot has replaced the store, so its engine may be closed
       kvs.push(this.read(version));
       if (budget.spend(COST.readRecord)) yield;
     }
     return yield* sortInSteps(kvs, (a, b) => sign * compareBytes(a.value, b.value), budget);
   }
 
+  /** Refills `found` with the next batch of keys from `rest`. */
   private findMore(): void {
     if (this.rest === undefined || this.remaining === 0) return;
     const { from, to } = this.rest;
@@ -253,6 +266,7 @@ export function* executeRange(
     while (!cursor.isDone && (responseRecords === undefined || responseRecords.areWanted)) {
       const chunk = cursor.next(CHUNK);
       if (isRefused(chunk)) return chunk;
+      // Charge for the index walk too, so that the loop also yields when its chunks have only deleted keys.
       let cost = cursor.isDone ? 0 : CHUNK.keysMax * COST.visitKey;
       for (const kv of chunk) {
         kvs.push(kv);

@@ -7,9 +7,11 @@ import { type Engine, type EngineView, TABLES, type Write } from "./storage/engi
 
 const MAGIC = bytesOf("KEELSNAP");
 const FORMAT_VERSION = 1;
+/** The size of the header: MAGIC, and the format version (4 bytes). */
 const HEADER_BYTES = 12;
 /** The size of a row's header: the table number (1 byte), the key length and the value length (4 bytes each). */
 const ROW_HEAD_BYTES = 9;
+/** The trailer is this byte in place of a table number, and then the CRC of the header and all rows (4 bytes). */
 const END_OF_ROWS = 0xff;
 const TRAILER_BYTES = 5;
 /** A loader commits after this many rows or bytes. */
@@ -149,8 +151,10 @@ export class SnapshotLoader {
     while (at + ROW_HEAD_BYTES <= rest.length && rest[at] !== END_OF_ROWS) {
       const table = TABLES[fields.getUint8(at)];
       if (table === undefined) return this.fail("damaged");
-      const valueAt = at + ROW_HEAD_BYTES + fields.getUint32(at + 1);
-      const end = valueAt + fields.getUint32(at + 5);
+      const keyBytes = fields.getUint32(at + 1);
+      const valueBytes = fields.getUint32(at + 5);
+      const valueAt = at + ROW_HEAD_BYTES + keyBytes;
+      const end = valueAt + valueBytes;
       if (rest.length < end) break;
       this.writes.push({ table, key: rest.subarray(at + ROW_HEAD_BYTES, valueAt), value: rest.subarray(valueAt, end) });
       this.writesBytes += end - at;
@@ -172,7 +176,8 @@ export class SnapshotLoader {
     return length;
   }
 
-  private fail(fault: SnapshotFault | undefined): 0 {
+  /** Records a fault. Returns 0 as the number of bytes consumed, which stops the parsing. */
+  private fail(fault: SnapshotFault): 0 {
     this.fault = fault;
     return 0;
   }

@@ -40,9 +40,10 @@ function* merge<Element>(
   let leftAt = 0;
   let rightAt = 0;
   while (leftAt < left.length || rightAt < right.length) {
-    let takesLeft = leftAt < left.length;
-    if (takesLeft && rightAt < right.length)
-      takesLeft = compare(left[leftAt] as Element, right[rightAt] as Element) <= 0;
+    let takesLeft: boolean;
+    if (leftAt === left.length) takesLeft = false;
+    else if (rightAt === right.length) takesLeft = true;
+    else takesLeft = compare(left[leftAt] as Element, right[rightAt] as Element) <= 0;
     if (takesLeft) merged.push(left[leftAt++] as Element);
     else merged.push(right[rightAt++] as Element);
     if (budget.spend(MERGE_COST)) yield;

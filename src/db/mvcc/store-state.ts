@@ -28,7 +28,7 @@ export interface StoreState {
   revision: number;
   /** Reads below this revision are rejected. -1 before the first compaction. Invariant: compactRevision <= revision. */
   compactRevision: number;
-  /** The revision of the last finished scan, or -1. Invariant: finishedCompactRevision <= compactRevision. */
+  /** The revision of the last finished compaction scan, or -1. It is at most `compactRevision`. */
   finishedCompactRevision: number;
   /** The current scan. Defined exactly while finishedCompactRevision < compactRevision. */
   compaction: CompactionScan | undefined;
@@ -85,18 +85,18 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const loader = new IndexLoader();
   const lessor = new Lessor(buffer);
   const leaseOf = new Map<KeyText, bigint>();
-  let revision = 1;
+  let revision = 1; // of the newest record so far
   const budget = new StepBudget(ROWS_PER_STEP);
   const isTooLarge = (): boolean =>
     memoryBytesOf({ index: loader, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
-  /** Deletions of the rows that `commitAhead` wrote for a commit that never completed. The log will replay them. */
+  // A large commit writes some rows early. If it never completed, they must be deleted, and the log will replay them.
   const ahead: Write[] = [];
   // Use a view: the engine may be defragmented, and switch files, between two steps.
   const view = engine.view();
   try {
     for (const row of view.range("meta", {})) {
-      buffer.restored("meta", row);
-      lessor.barred.restore(row);
+      buffer.restored("meta", row); // adds the row to the store's size and checksum
+      lessor.barred.restore(row); // loads the denylist of lease ids
       if (budget.spend(1)) yield;
     }
     const committed = readNumber(view, "revision") ?? 1;
@@ -136,33 +136,49 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
     yield;
   }
   const index = yield* loader.building();
-  for (const [key, id] of leaseOf) {
-    lessor.restoreKey(key, id);
-    if (!budget.spend(1)) continue;
-    lessor.endTxn(); // otherwise the lessor would also remember the previous lease of every key
-    yield;
-  }
-  lessor.endTxn();
+  yield* attachingKeys(lessor, leaseOf, budget);
   lessor.keyLeases.noteTime(readNumber(buffer, "clusterTimeMs") ?? 0);
-  for (const lease of lessor.keyLeases.all()) {
-    if (lease.key === undefined) lessor.keyLeases.markOrphan(lease);
-    if (budget.spend(1)) yield;
-  }
+  yield* markingOrphans(lessor, budget);
+
   const scheduled = readNumber(buffer, "scheduledCompactRev") ?? -1;
   const finished = readNumber(buffer, "finishedCompactRev") ?? -1;
   const saved = readNumber(buffer, "revision") ?? 1;
   assert(saved >= revision && saved >= scheduled, "the store's revision is not below that of its records");
   const compaction = scheduled > finished ? newScan(scheduled) : undefined;
-  const records = new RecordCache();
-  const state = { buffer, index, records, lessor, revision: saved, compactRevision: scheduled, compaction };
   return {
-    ...state,
+    buffer,
+    index,
+    records: new RecordCache(),
+    lessor,
+    revision: saved,
+    compactRevision: scheduled,
+    compaction,
     finishedCompactRevision: Math.min(finished, scheduled),
     pendingHashes: [],
     counts: new RangeCounts(index),
     openReads: new Set(),
     isReplaced: false,
   };
+}
+
+/** Attaches each key in `leaseOf` to its lease. */
+function* attachingKeys(lessor: Lessor, leaseOf: ReadonlyMap<KeyText, bigint>, budget: StepBudget): Steps<void> {
+  for (const [key, id] of leaseOf) {
+    lessor.restoreKey(key, id);
+    if (budget.spend(1)) {
+      lessor.endTxn(); // otherwise the lessor would also remember the previous lease of every key
+      yield;
+    }
+  }
+  lessor.endTxn();
+}
+
+/** Marks the key leases (granted by a put with a TTL) that have lost their key, so that the leader revokes them. */
+function* markingOrphans({ keyLeases }: Lessor, budget: StepBudget): Steps<void> {
+  for (const lease of keyLeases.all()) {
+    if (lease.key === undefined) keyLeases.markOrphan(lease);
+    if (budget.spend(1)) yield;
+  }
 }
 
 /** The estimated memory of keys, revisions and leases. */
@@ -197,7 +213,8 @@ export function* measuringState(engine: Engine): Steps<number> {
       if (budget.spend(1)) yield;
     }
     const compacted = readNumber(view, "scheduledCompactRev") ?? -1;
-    const to = revisionKey({ main: (readNumber(view, "revision") ?? 1) + 1, sub: 0 });
+    const committed = readNumber(view, "revision") ?? 1;
+    const to = revisionKey({ main: committed + 1, sub: 0 });
     for (const row of view.range("key", { to })) {
       buffer.restored("key", row);
       const [rowKey, record] = row;
@@ -221,7 +238,7 @@ export function costOf([, value]: Row): number {
 
 function requireChecksum(buffer: WriteBuffer): void {
   const { checksum, committedChecksum } = buffer;
-  if (committedChecksum === undefined) return;
+  if (committedChecksum === undefined) return; // a new store, or one of format version 1
   if (checksum !== committedChecksum) throw new Error(WRONG_CHECKSUM);
 }
 

@@ -1,8 +1,9 @@
 // The MVCC store of a member: a deterministic state machine that applies commands, and returns results and events.
 //
 // Long operations are generators (`Steps`) that yield every few milliseconds, so that they don't block the event loop.
-// Most have names in -ing: `applying` is the stepwise form of `apply`. lessor.ts defines ordinary leases and key
-// leases.
+// Most have names in -ing: `applying` is the stepwise form of `apply`.
+//
+// An "ordinary" lease is etcd's. A "key lease" is granted by a put with a TTL, and has a deadline and at most one key.
 
 import { assert, finish, type Steps } from "../../base/index.ts";
 import { type Backup, type BackupTime, backupOf, originBucket } from "./backup.ts";
@@ -217,6 +218,7 @@ export class Store {
     return this.state.buffer.appendedBytes - this.durableBytes;
   }
 
+  /** Removes the commits that have become durable from `unflushed`, and records the newest of them. */
   private noteFlushed(): void {
     while (this.unflushed[0] !== undefined && this.unflushed[0].commit <= this.engine.flushedCommits) {
       const { appliedIndex, appendedBytes } = this.unflushed[0];
@@ -253,6 +255,7 @@ export class Store {
   *readTxn(request: TxnRequest): Steps<StoreTxnResult | Refused> {
     assert(isReadOnly(request), "a transaction that writes goes through the log");
     const run = { budget: new StepBudget(), responseRecords: new ResponseRecords({ isAnswered: true }) };
+    // The transaction may read any revision that is not compacted yet, so hold back later compactions.
     const reading = { at: this.state.compactRevision };
     this.state.openReads.add(reading);
     try {
@@ -322,7 +325,7 @@ export class Store {
         return yield* this.revoke(command, run);
       case "lease-expire":
         return yield* this.expire(command, run);
-      default:
+      default: // "lease-checkpoint"
         for (const { id, remainingSeconds } of command.checkpoints) this.state.lessor.checkpoint(id, remainingSeconds);
         return { type: command.type, revision: this.state.revision };
     }
@@ -337,7 +340,10 @@ export class Store {
     return { type: "lease-grant", revision, id, ttlSeconds };
   }
 
-  /** Revokes a lease, and deletes its keys in key order, all in one revision. */
+  /**
+   * Revokes a lease, and deletes its keys in key order, all in one revision. With `barMs`, puts cannot grant this id
+   * again for that long, and the command succeeds even if the lease does not exist.
+   */
   private *revoke({ id, barMs, timeMs = 0 }: RevokeCommand, { txn }: TxnRun): Steps<CommandResult | Refused> {
     const { lessor, revision } = this.state;
     if (barMs !== undefined) lessor.barred.add(id, { timeMs, barMs });
@@ -348,12 +354,13 @@ export class Store {
     return { type: "lease-revoke", revision: txn.revision };
   }
 
+  /** Revokes up to `countMax` overdue key leases, and those of `orphans` that are still key leases without a key. */
   private *expire({ timeMs, countMax, orphans }: ExpireCommand, { txn, budget }: TxnRun): Steps<CommandResult> {
     const { lessor } = this.state;
     const { keyLeases } = lessor;
     const keyless = orphans.filter((id) => {
       const lease = keyLeases.get(id);
-      return lease !== undefined && lease.orphan > 0;
+      return lease !== undefined && lease.orphan > 0; // `orphan` is 0 while the lease has a key
     });
     const expired = new Set([...keyLeases.overdueAt(timeMs, countMax), ...keyless]);
     for (const id of expired) {
@@ -516,9 +523,9 @@ export class Store {
    * being applied. After a crash before the commit, these rows are discarded and the log is replayed.
    */
   commitAhead(rowCount: number): boolean {
-    const isAhead = this.state.buffer.commitAhead(rowCount);
-    if (isAhead) this.isCommitting = true;
-    return isAhead;
+    const hasWritten = this.state.buffer.commitAhead(rowCount);
+    if (hasWritten) this.isCommitting = true;
+    return hasWritten;
   }
 
   /** Commits everything so far to the engine, with the index up to which the log was applied. */
@@ -557,11 +564,14 @@ export class Store {
    * it with the revision, and also records `time` if there are key leases.
    */
   backup(others: readonly BucketRows[] = [], clusterId?: bigint, time?: BackupTime): Backup {
-    const expiring = this.keyLeases.size > 0 ? time : undefined;
-    const origin = clusterId === undefined ? [] : [originBucket({ clusterId, revision: this.revision }, expiring)];
+    const hasKeyLeases = this.keyLeases.size > 0;
+    const buckets = [...others];
+    if (clusterId !== undefined)
+      buckets.push(originBucket({ clusterId, revision: this.revision }, hasKeyLeases ? time : undefined));
     const { rows, sizeBytes } = this.state.buffer;
-    const leases = this.keyLeases.size > 0 ? this.leaseCount : 0;
-    return backupOf(this.engine.view(), { rows, sizeBytes, leases }, [...others, ...origin]);
+    // If there are key leases, the file has a second copy of all leases, which includes the deadlines.
+    const copiedLeases = hasKeyLeases ? this.leaseCount : 0;
+    return backupOf(this.engine.view(), { rows, sizeBytes, leases: copiedLeases }, buckets);
   }
 
   /**

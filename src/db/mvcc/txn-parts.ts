@@ -20,7 +20,7 @@ export function hasTtl(op: RequestOp): boolean {
 /** Returns every put that an operation may execute. For a transaction, that includes the puts of all branches. */
 export function putsOf(op: RequestOp): readonly PutRequest[] {
   const parts = op.type === "txn" ? partsOf(op.request) : [op];
-  return parts.flatMap((part) => (part.type === "put" ? part.request : []));
+  return parts.filter((part) => part.type === "put").map((put) => put.request);
 }
 
 function addParts({ compare, success, failure }: TxnRequest, parts: TxnPart[]): void {

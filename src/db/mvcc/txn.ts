@@ -96,7 +96,8 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, e
   }
   const ops: Branch["ops"][number][] = [];
   for (const op of succeeded ? success : failure) {
-    ops.push(op.type === "txn" ? { type: op.type, branch: yield* choose(state, op.request, evaluation) } : op);
+    if (op.type === "txn") ops.push({ type: op.type, branch: yield* choose(state, op.request, evaluation) });
+    else ops.push(op);
   }
   return { succeeded, ops };
 }
@@ -104,19 +105,21 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, e
 /** Evaluates one comparison, and records it in `visits`. A comparison on a range must hold for every key in it. */
 function* holds(state: StoreState, compare: Compare, { window, budget, visits }: Evaluation): Steps<boolean> {
   const { from, to } = keyInterval(compare.key, compare.rangeEnd);
+  const isSingleKey = to === undefined;
   let isEmpty = true;
   let holdsForAll = true;
   let end = to; // the end of the visited range, which stops just after the first key that fails
   let next: KeyText | undefined = from;
+  // Once `visits.max` is exceeded, the result no longer matters, because the transaction will be rejected.
   while (next !== undefined && holdsForAll && visits.compared <= visits.max) {
     next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARED_MAX }, (version) => {
       if (!holdsForAll) return;
       visits.compared++;
       isEmpty = false;
       holdsForAll = matches(difference(state, compare, version), compare);
-      if (!holdsForAll && to !== undefined) end = `${version.key}\0`;
+      if (!holdsForAll && !isSingleKey) end = `${version.key}\0`;
     });
-    if (budget.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
+    if (budget.spend(isSingleKey ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
   }
   visits.ranges.push({ from, to: end });
   // As in etcd, a missing key compares as zero, but every comparison of its value fails.
@@ -141,6 +144,7 @@ function difference(state: StoreState, compare: Compare, version: Version | unde
       return compareBytes(kv.value, compare.operand);
     }
     default: {
+      // The target is "lease". The lease of the newest version is known without reading its record.
       if (version === undefined) return compareLeaseIds(ABSENT.lease, compare.operand);
       const kv = newestKey(state, version) ?? fetch(state, version);
       return compareLeaseIds(kv.lease, compare.operand);
@@ -198,11 +202,12 @@ function* visitsTooMany(
   const { index } = state;
   // There is no need to count if the limit would hold even if every range covered the whole index.
   if ((visits.ranges.length + ops.length) * index.size <= visits.max) return false;
-  const read = ops.flatMap((op) => (op.type === "put" ? [] : keyInterval(op.request.key, op.request.rangeEnd)));
+  const ranges = [...visits.ranges];
+  for (const op of ops) if (op.type !== "put") ranges.push(keyInterval(op.request.key, op.request.rangeEnd));
   const chunk = { at: window.compactRevision, keysMax: VISITED_MAX };
   const progress = { isFinished: state.compaction === undefined };
   let left = visits.max;
-  for (const { from, to } of [...visits.ranges, ...read]) {
+  for (const { from, to } of ranges) {
     for (let rest: KeyText | undefined = from; rest !== undefined && left >= 0; ) {
       const { count, next } = index.countRetained({ from: rest, to }, chunk, progress);
       left -= count;
@@ -226,8 +231,9 @@ function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boo
     if (type !== "put" || deleted.length === 0) continue;
     const key = textOf(request.key);
     if (needsExistingKey(request)) {
-      const lastDeletion = deleted.findLastIndex((range) => inRange(range, key));
-      const isDeleted = lastDeletion >= (deletionsBeforePut.get(key) ?? 0);
+      // Only a deletion after the key's last put matters, because that put has created the key again.
+      const firstRelevant = deletionsBeforePut.get(key) ?? 0;
+      const isDeleted = deleted.findLastIndex((range) => inRange(range, key)) >= firstRelevant;
       if (isDeleted) return true;
       if (budget.spend(deleted.length * COST.visitKey)) yield;
     }
@@ -237,8 +243,8 @@ function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boo
 }
 
 function checkPut({ index, lessor, revision }: StoreState, request: PutRequest): Refused | undefined {
-  const keeps = needsExistingKey(request);
-  if (keeps && index.at(textOf(request.key), revision) === undefined) return refuse("key-not-found");
+  if (needsExistingKey(request) && index.at(textOf(request.key), revision) === undefined)
+    return refuse("key-not-found");
   return lessor.refusalOf(request);
 }
 
@@ -269,6 +275,7 @@ function* execute(
     } else if (op.type === "delete-range") {
       responses.push({ type: op.type, response: yield* txn.deleteRange(op.request) });
     } else if (responseRecords.areWanted) {
+      // A range changes nothing, so it is read only if a client waits for the response, and the response is not full.
       const window = { revision: txn.revision, compactRevision };
       const response = yield* executeRange(state, op.request, { window, budget, responseRecords });
       if (isRefused(response) && response.refused === "store-replaced") return response;
@@ -276,6 +283,7 @@ function* execute(
     }
     if (budget.spend(COST.changeKey)) yield;
   }
+  // As in etcd, a nested transaction reports revision 0. `executeTxn` sets the revision of the outermost one.
   return { revision: 0, succeeded, responses };
 }
 

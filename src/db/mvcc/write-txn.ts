@@ -65,25 +65,32 @@ export class WriteTxn {
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
     const { lease: id = 0n, ttlSeconds, grantSeconds, ignoreValue = false, ignoreLease = false } = request;
-    const prevKv = request.prevKv === true && this.responseRecords.areWanted;
+    const wantsPrevKv = request.prevKv === true && this.responseRecords.areWanted;
     const key = textOf(request.key);
     const before = index.at(key, this.nextRevision);
     // A standalone put reports a lease error before a missing key. In a transaction (txn.ts), the order is reversed.
     const refused = lessor.refusalOf(request);
     if (refused !== undefined) return refused;
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
-    const needsPrevious = ignoreValue || ignoreLease || prevKv;
+
+    // `before` is only an index entry. The record, which has the value and the lease, is read only if necessary.
+    const needsPrevious = ignoreValue || ignoreLease || wantsPrevKv;
     const previous = needsPrevious && before !== undefined ? fetch(this.state, before) : undefined;
-    if (prevKv && previous !== undefined) this.responseRecords.add(previous);
+    const prevKv = wantsPrevKv ? previous : undefined;
+    if (prevKv !== undefined) this.responseRecords.add(prevKv);
     const value = ignoreValue && previous !== undefined ? previous.value : request.value;
     let lease = ignoreLease && previous !== undefined ? previous.lease : id;
-    const grants = id !== 0n && grantSeconds !== undefined;
-    if (grants) {
+
+    // `grantSeconds` asks for an ordinary lease, and `ttlSeconds` for a key lease, which has one key and a deadline.
+    const grantsOrdinaryLease = id !== 0n && grantSeconds !== undefined;
+    const wantsKeyLease = id !== 0n && ttlSeconds !== undefined;
+    if (grantsOrdinaryLease) {
       lessor.grantToPut(id, grantSeconds);
-    } else if (id !== 0n && ttlSeconds !== undefined && lessor.lookup(id) === undefined) {
+    } else if (wantsKeyLease && lessor.lookup(id) === undefined) {
       const deadlineMs = this.timeMs + 1000 * ttlSeconds;
       lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs }, request);
     }
+
     this.change("put", key, {
       key: request.key,
       value,
@@ -92,11 +99,9 @@ export class WriteTxn {
       version: (before?.version ?? 0) + 1,
       lease,
     });
-    const result =
-      prevKv && previous !== undefined
-        ? { revision: this.nextRevision, prevKv: previous }
-        : { revision: this.nextRevision };
-    return grants ? { ...result, grantedSeconds: grantSeconds } : result;
+    const revision = this.nextRevision;
+    const result = prevKv === undefined ? { revision } : { revision, prevKv };
+    return grantsOrdinaryLease ? { ...result, grantedSeconds: grantSeconds } : result;
   }
 
   /**
@@ -109,10 +114,11 @@ export class WriteTxn {
     const before = index.at(text, this.nextRevision);
     const previous = before === undefined ? undefined : fetch(this.state, before);
     const value = addToCounter(previous?.value, delta);
-    if (typeof value === "string") return refuse(value);
+    if (typeof value === "string") return refuse(value); // a string is the reason why the addition failed
     // If the id is in use, the put would attach the key to an existing lease, for which the user may lack permission.
     if (previous === undefined && expiry !== undefined && lessor.lookup(expiry.lease) !== undefined)
       return refuse("lease-exists");
+    // A new key gets the requested TTL, if any. An existing key keeps its lease.
     const leasing = previous === undefined ? expiry : { lease: previous.lease };
     const put = this.put({ key, value: encodeText(String(value)), ...leasing });
     if (isRefused(put)) return put;
@@ -124,7 +130,7 @@ export class WriteTxn {
   *deleteRange(request: DeleteRangeRequest): Steps<StoreDeleteResult> {
     const { from, to } = keyInterval(request.key, request.rangeEnd);
     const prevKvs: StoredKeyValue[] = [];
-    const before = this.deletes;
+    const deletesBefore = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       const keys: KeyText[] = [];
       const chunk = { at: this.nextRevision, keysMax: DELETE_BATCH_KEYS };
@@ -132,7 +138,7 @@ export class WriteTxn {
       if (this.budget.spend(DELETE_BATCH_KEYS * COST.visitKey)) yield;
       yield* this.deleteAll(keys, request.prevKv === true ? prevKvs : undefined);
     }
-    return { revision: this.revision, deleted: this.deletes - before, prevKvs };
+    return { revision: this.revision, deleted: this.deletes - deletesBefore, prevKvs };
   }
 
   /**
@@ -178,8 +184,11 @@ export class WriteTxn {
       lessor.attach(key, 0n); // detaches the key from its lease
       this.deletes++;
     }
-    if (this.changes <= EVENTS_MAX)
-      this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.nextRevision } });
-    else if (this.events.length > 0) this.events = [];
+    if (this.changes > EVENTS_MAX) {
+      if (this.events.length > 0) this.events = [];
+      return;
+    }
+    // A tombstone's record has only the key, but its event also reports the revision of the deletion.
+    this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.nextRevision } });
   }
 }

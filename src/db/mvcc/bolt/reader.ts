@@ -1,4 +1,12 @@
 // A reader for the buckets of a bbolt file, written by us or by etcd.
+//
+// It reads the following little-endian fields, each listed with its byte offset:
+//
+//   page header      0 page number, 8 page type, 10 element count, 12 overflow page count
+//   branch element   8 child page
+//   leaf element     0 flags, 4 distance from the element to its key, 8 key length, 12 value length
+//   bucket value     0 root page
+//   meta             0 magic, 4 version, 8 page size, 16 root page, 48 transaction id, 56 checksum
 import { viewOf } from "../../../base/index.ts";
 import { bytesOf, compareBytes } from "../bytes.ts";
 import type { Row } from "../storage/engine.ts";
@@ -57,7 +65,7 @@ export class BoltFile {
     }
   }
 
-  /** Reads a page with its overflow pages. pages.ts shows the layout of the fields. */
+  /** Reads a page with its overflow pages. */
   private page(number: number): Uint8Array {
     const { pageBytes } = this.meta;
     const first = this.read(number * pageBytes, pageBytes);

@@ -48,7 +48,8 @@ export function boltPages({
 }): number {
   const contentBytes = rows * ELEMENT_BYTES + sizeBytes;
   const leaves = Math.floor(contentBytes / LEAF_BYTES) + buckets;
-  // Two more pages per leaf: one for rounding up, and one that covers its share of the branches.
+  // Two more pages per leaf: one for rounding up, and one that covers its share of the branches. The final page is
+  // the file's root.
   return META_PAGES + Math.ceil(contentBytes / PAGE_BYTES) + 2 * leaves + 1;
 }
 
@@ -89,7 +90,7 @@ function* writeTree(
     nextPage += page.length / PAGE_BYTES;
     yield page;
   }
-  // A branch counts as full while one more short key still fits into its page. A longer key may need overflow pages.
+  // A branch is closed early enough that a short key never overflows its page. A longer key may need overflow pages.
   const bytesMin = PAGE_BYTES - PAGE_HEAD_BYTES - ELEMENT_BYTES - SHORT_KEY_BYTES;
   while (level.length > 1) {
     const above: Child[] = [];

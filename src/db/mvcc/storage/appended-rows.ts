@@ -36,7 +36,7 @@ export class AppendedRows {
     const recordBytes = lengthOfKeyValue(kv);
     const row = slab.allocate(key.length + recordBytes);
     const writer = new MessageWriter(row);
-    writer.fields(key);
+    writer.fields(key); // copies the bytes unchanged
     writeKeyValue(writer, kv);
     this.buffers.push(row.buffer);
     this.places.push(row.byteOffset, key.length, recordBytes);

@@ -5,9 +5,10 @@ import type { KeyEvent } from "../requests.ts";
 import { IntervalTree } from "./interval-tree.ts";
 import { type WatchFilter, wantsType } from "./watch.ts";
 
-/** Keeps single-key watchers in a map by key, and range watchers in an interval tree. */
+/** Keeps single-key watchers (whose range has no `to`) in a map by key, and range watchers in an interval tree. */
 export class SyncedWatchers<Watcher extends WatchFilter> {
   private readonly ofKeys = new Map<KeyText, Set<Watcher>>();
+  /** All range watchers. `byRange` holds the same watchers, grouped by their range. */
   private readonly ofRanges = new Set<Watcher>();
   private readonly byRange = new IntervalTree<Set<Watcher>>();
 
@@ -69,12 +70,16 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
       return;
     }
     const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
-    const ofKeys = new Map<Watcher, KeyEvent[]>();
+
+    // Single-key watchers: look up the key of each event.
+    const eventsByWatcher = new Map<Watcher, KeyEvent[]>();
     for (const { event, key } of keyed) {
       for (const watcher of this.ofKeys.get(key) ?? [])
-        if (wantsType(watcher.request, event.type)) addMatch(ofKeys, watcher, event);
+        if (wantsType(watcher.request, event.type)) addMatch(eventsByWatcher, watcher, event);
     }
-    for (const [watcher, wanted] of ofKeys) notify(watcher, wanted.length === events.length ? events : wanted);
+    for (const [watcher, wanted] of eventsByWatcher) notify(watcher, wanted.length === events.length ? events : wanted);
+
+    // Range watchers: search the tree once for all keys, and then select each watcher's events.
     if (this.ofRanges.size === 0) return;
     const keys = keyed.map(({ key }) => key).sort();
     const wantedBy = selectorOf(events, keyed, { lowest: keys[0] ?? "", highest: keys.at(-1) ?? "" });
@@ -84,6 +89,7 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     }
   }
 
+  /** Calls `act` for each watcher that matches one event. */
   private forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
     const key = textOf(kv.key);
     for (const watcher of this.ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);

@@ -1,4 +1,6 @@
 // One client's watchers and their queue of responses. watchable-store.ts fills the queue.
+//
+// A "synced" watcher receives events as they happen. An "unsynced" watcher is behind, and catches up from the history.
 import { type KeyInterval, keyInterval } from "../key-index.ts";
 import {
   type EventsEncoder,
@@ -37,6 +39,7 @@ interface Watchable {
   add(watcher: Watcher): void;
   remove(watcher: Watcher): void;
   isSynced(watcher: Watcher): boolean;
+  /** Schedules the catch-up of unsynced watchers, which may have been waiting for space in this stream's queue. */
   checkUnsynced(): void;
   countTaken(events: number): void;
   forget(stream: WatchStream): void;
@@ -69,6 +72,7 @@ export class WatchStream {
     for (const response of this.queue) {
       if (response.type !== "events") continue;
       pending += response.events.length;
+      // `rest` holds further events of a very large revision, in encoded batches.
       if (response.rest !== undefined) for (const { count } of response.rest) pending += count;
     }
     return pending;

@@ -27,7 +27,7 @@ import { type StreamOptions, type Watcher, WatchStream } from "./watch-stream.ts
 interface Pass {
   /** The watcher at whose position the pass started. */
   readonly first: Watcher;
-  /** The next change to read. */
+  /** The next change to read: `main` is its revision, and `sub` its position within that revision. */
   readonly from: Revision;
   /** The watchers that this pass serves. None is added later, because it would have missed part of a revision. */
   readonly served: Set<Watcher>;
@@ -72,11 +72,13 @@ export class WatchableStore {
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
   private readonly announcedEventsMax: number;
+  /** The cache of `asRequested`: maps an array of events to the same events with `prevKv`. */
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** The pass that stopped in the middle of a revision, if any. The next `syncWatchers` resumes it. */
   private unfinishedPass: Pass | undefined;
   private takenEvents = 0;
   private _store: Store;
+  /** The watchers for which compaction waits, because only a very large revision has made them unsynced. */
   private hold: HistoryHold;
   private behindListener: () => void = () => undefined;
 
@@ -206,7 +208,8 @@ export class WatchableStore {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
     this.hold.delete(watcher);
-    if (this.unfinishedPass?.first === watcher) this.unfinishedPass = undefined; // frees the events that the pass has gathered
+    // Abandoning the pass frees the events that it has gathered.
+    if (this.unfinishedPass?.first === watcher) this.unfinishedPass = undefined;
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -256,18 +259,35 @@ export class WatchableStore {
     const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
-      if (this.unsynced.has(watcher) && watcher.stream.writable && !this.isCompacted(watcher)) continue;
+      const canReceive = this.unsynced.has(watcher) && watcher.stream.writable && !this.isCompacted(watcher);
+      if (canReceive) continue;
       served.delete(watcher);
       gathered.delete(watcher);
     }
+
     const { revisions, next } = this._store.scanHistory({ from: pass.from, to: this._store.revision, eventsMax });
     for (const part of revisions) {
-      const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
+      const eventsInEarlierChunks = part.revision === pass.from.main ? pass.from.sub : 0;
+      const isLong = eventsInEarlierChunks >= LONG_REVISION_EVENTS;
       this.gather(pass, part, { isLong });
       const isComplete = part.revision !== next?.main;
       if (isComplete) this.deliverGathered(pass, part.revision, { isLong });
     }
-    const reached = next === undefined ? this._store.revision : next.main - 1;
+    const lastCompleteRevision = next === undefined ? this._store.revision : next.main - 1;
+    this.advance(served, lastCompleteRevision);
+
+    const stoppedMidRevision = next !== undefined && revisions.at(-1)?.revision === next.main;
+    if (stoppedMidRevision) {
+      this.unfinishedPass = { ...pass, from: next };
+    } else if (this.unsynced.has(first)) {
+      // Move the watcher to the back of the round-robin order.
+      this.unsynced.delete(first);
+      this.unsynced.add(first);
+    }
+  }
+
+  /** Moves the watchers past the revision `reached`. Those that have caught up with the store become synced. */
+  private advance(served: ReadonlySet<Watcher>, reached: number): void {
     for (const watcher of served) {
       watcher.next = Math.max(watcher.next, reached + 1);
       if (watcher.next <= this._store.revision) continue;
@@ -278,9 +298,6 @@ export class WatchableStore {
       this.unsynced.delete(watcher);
       this.synced.add(watcher);
     }
-    const stoppedMidRevision = next !== undefined && revisions.at(-1)?.revision === next.main;
-    if (stoppedMidRevision) this.unfinishedPass = { ...pass, from: next };
-    else if (this.unsynced.delete(first)) this.unsynced.add(first); // to the back of the queue
   }
 
   private beginPass(first: Watcher): Pass {
@@ -294,6 +311,7 @@ export class WatchableStore {
     return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
   }
 
+  /** Adds events of one revision to `gathered`, for each watcher of the pass that wants them. */
   private gather(
     { served, index, gathered }: Pass,
     { revision, events }: RevisionEvents,
@@ -314,10 +332,10 @@ export class WatchableStore {
    */
   private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: RevisionLength): void {
     const { revision: storeRevision } = this._store;
-    for (const [watcher, { all }] of gathered) {
+    for (const [watcher, events] of gathered) {
       const { id: watchId, stream } = watcher;
       if (stream.writable || isLong)
-        stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
+        stream.push({ type: "events", watchId, revision, storeRevision, ...events.all, fragment: false });
       else {
         watcher.next = revision;
         served.delete(watcher);
