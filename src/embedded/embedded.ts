@@ -43,7 +43,8 @@ const lockLeases = new LockLeases();
 export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);
   const launch = prepareLaunch(options);
-  if (environment?.redirection() !== undefined) return simulated();
+  const isUnderSimulation = environment?.redirection() !== undefined;
+  if (isUnderSimulation) return simulated();
   const member = launch.shared ? new SharedMember(launch, launch.shared) : new PrivateMember(launch);
   try {
     await (launch.isAlone ? member.ready() : member.listening());
@@ -121,7 +122,8 @@ export class Embedded extends Client {
       // The temporary name is unique, because several workers may save to the same file concurrently.
       saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` });
       for await (const { blob, remainingBytes } of this.maintenance.snapshot(options)) {
-        if (saved.bytes === 0) saved.requireSpace(blob.length + Number(remainingBytes));
+        const isFirstChunk = saved.bytes === 0;
+        if (isFirstChunk) saved.requireSpace(blob.length + Number(remainingBytes));
         await saved.write(blob);
       }
       if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");

@@ -11,7 +11,10 @@ export abstract class MemberProcess {
   readonly #failed = new AbortController();
   readonly #ended = new AbortController();
   readonly #changes = new EventEmitter().setMaxListeners(0);
-  /** The paths and flag values of the launch. `inTermsOfOptions` leaves them unchanged where a message quotes them. */
+  /**
+   * The paths and flag values of the launch. `inTermsOfOptions`, which replaces the flag names in a message with the
+   * option names of `open`, must leave these texts unchanged.
+   */
   readonly #given: readonly string[];
   #hasListened = false;
   #isReady = false;
@@ -22,12 +25,13 @@ export abstract class MemberProcess {
    * elsewhere.
    */
   dir: string;
-  /** See Greeting.readsLists. */
+  /** Whether the member can read lock holder files that list several lease id ranges. Version 0.3.0 cannot. */
   readsLists = true;
 
   constructor({ dir, restoreFrom = "", flags }: Launch) {
     this.dir = dir;
-    this.#given = [dir, realPathOf(dir), restoreFrom, ...flags.map((flag) => flag.slice(flag.indexOf("=") + 1))];
+    const flagValues = flags.map((flag) => flag.slice(flag.indexOf("=") + 1));
+    this.#given = [dir, realPathOf(dir), restoreFrom, ...flagValues];
   }
 
   /** Stops or detaches from the member, after waiting for `drained` so that requests can finish. Never rejects. */
@@ -58,7 +62,8 @@ export abstract class MemberProcess {
   protected receive(report: Report): void {
     if (report.type === "log") return this.print(report);
     if (this.ended.aborted) return;
-    if ("reason" in report) this.fail(this.problemOf(report));
+    const isStartupFailure = "reason" in report;
+    if (isStartupFailure) this.fail(this.problemOf(report));
     if (report.type === "failed") this.fail(this.exited(report.problem));
     if (report.type === "listening" && !this.#hasListened) this.#onListening();
     if (report.type === "ready") this.#isReady = report.isReady;
@@ -67,7 +72,10 @@ export abstract class MemberProcess {
 
   /** Prints a line of the member's log. */
   protected print(report: LogReport): void {
-    if (report.stream === "stdout") return void process.stdout.write(`${report.line}\n`);
+    if (report.stream === "stdout") {
+      process.stdout.write(`${report.line}\n`);
+      return;
+    }
     const topic = topicOf(report);
     // Warnings about lost peers are irrelevant while this member is shutting down too.
     if (topic === "peer-gone" && this.ended.aborted) return;
@@ -131,6 +139,7 @@ export abstract class MemberProcess {
         signal?.throwIfAborted();
         this.ended.throwIfAborted();
         if (isMet()) return;
+        // If the signal aborts the wait, the next iteration throws the signal's own reason.
         await once(this.#changes, "change", signal && { signal }).catch(() => undefined);
       }
     } finally {

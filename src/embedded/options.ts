@@ -76,7 +76,10 @@ const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["peer-key-file", "tls.key"],
 ]);
 
-/** Matches a setting in a server message: a `--flag`, whose name is captured, or Node's heap limit option. */
+/**
+ * Matches a setting in a server message: a `--flag`, whose name is captured, or Node's heap limit option. The setting
+ * must start the message or follow whitespace or "(", and a flag must not continue as a word or a path.
+ */
 const SETTING = /(?<![^\s(])(?:--([a-z-]+)(?![\w/])|NODE_OPTIONS=--max-old-space-size)/g;
 
 /** The member's log appears in the application's console, so it shows only warnings and errors, as plain text. */
@@ -118,10 +121,12 @@ export function prepareLaunch(unchecked: OpenOptions<string | URL>): Launch {
 function flagsOf(options: OpenOptions, security: Flags): Flags {
   const given = givenFlags(options);
   const own: Flags = { name: options.name ?? "default", ...security };
+  // The listen address is separated from the other cluster flags, because it is the only one that `given` may override.
   const { "listen-peer-urls": peerUrl = SOCKET_URL, ...cluster } = clusterFlags(options, given);
   for (const flag of Object.keys(given)) {
     const option = OPTION_OF_FLAG.get(flag);
-    if (Object.hasOwn(own, flag) || option === "cluster" || option === "dir")
+    const isControlledByOption = Object.hasOwn(own, flag) || option === "cluster" || option === "dir";
+    if (isControlledByOption)
       throw invalid(`the flag ${flag} conflicts with the option ${option}; set only the option`);
   }
   const defaults = { ...DEFAULT_FLAGS };
@@ -147,8 +152,10 @@ function flagsOf(options: OpenOptions, security: Flags): Flags {
 function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
   const hashOf = (...parts: readonly unknown[]) => createHash("sha256").update(JSON.stringify(parts)).digest("hex");
   const { cluster, name, secret, heapMb, restoreFrom } = options;
+  const members = flags["initial-cluster"]?.split(",").sort();
+  const nameInCluster = cluster === undefined ? undefined : name;
   return {
-    cluster: hashOf(flags["initial-cluster"]?.split(",").sort(), cluster && name, secret),
+    cluster: hashOf(members, nameInCluster, secret),
     others: hashOf(Object.entries(givenFlags(options)).sort(), Number(heapMb), restoreFrom),
   };
 }
@@ -160,10 +167,9 @@ function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
  * left unchanged even if it looks like a flag, as in "/srv/my --name".
  */
 export function inTermsOfOptions(message: string, given: readonly string[]): string {
-  // The path components that contain something that looks like a flag.
+  // The path components that contain something that looks like a flag after their first character.
   const names = given.flatMap((text) => text.split("/")).filter((name) => name.search(SETTING) > 0);
-  const isQuoted = (at: number): boolean =>
-    names.some((name) => message.slice(Math.max(0, at - name.length + 1), at + name.length).includes(name));
+  const isQuoted = (at: number): boolean => names.some((name) => occursAround(message, name, at));
   return message
     .replaceAll(SETTING, (text, flag: string | undefined, at: number) => {
       const option = flag === undefined ? "heapMb" : OPTION_OF_FLAG.get(flag);
@@ -171,6 +177,13 @@ export function inTermsOfOptions(message: string, given: readonly string[]): str
     })
     .replace("`cluster` and `cluster`", "`cluster`") // two flags map to this option
     .replace(/^--listen-peer-urls: /, ""); // this flag is usually derived, so the user wouldn't recognize it
+}
+
+/** Whether the character at position `at` of `message` is part of an occurrence of `text`. */
+function occursAround(message: string, text: string, at: number): boolean {
+  const earliestStart = Math.max(0, at - text.length + 1);
+  const latestEnd = at + text.length;
+  return message.slice(earliestStart, latestEnd).includes(text);
 }
 
 /** Converts a `file:` URL to a path. Any other value is returned unchanged, for the caller to validate. */
@@ -194,10 +207,10 @@ function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   if (dir === undefined && "dir" in given)
     warnOnce(`open: dir is ${given.dir}, so the data is deleted at the end`, () => "; give a path, or leave dir out");
   if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });
-  if (cluster === undefined && (secret ?? tls) !== undefined)
-    throw invalid(
-      `${secret === undefined ? "tls" : "secret"} protects the connections between members, so it needs cluster`,
-    );
+  if (cluster === undefined && (secret !== undefined || tls !== undefined)) {
+    const option = secret === undefined ? "tls" : "secret";
+    throw invalid(`${option} protects the connections between members, so it needs cluster`);
+  }
   return { ...options, dir: dir && pathOf(dir), restoreFrom: restoreFrom && pathOf(restoreFrom) };
 }
 
@@ -234,7 +247,8 @@ function urlOf(member: string, address: string, isSecure: boolean): string {
     throw invalid(`the name ${JSON.stringify(member)} in cluster must be one word, without "," and "="`);
   checkValue("open", `cluster.${member}`, address, NON_EMPTY_STRING);
   if (isSecure && /^http:/i.test(address)) throw invalid(`cluster.${member} begins with http://, but tls is set`);
-  return `${isSecure || /^https:/i.test(address) ? "https" : "http"}://${addressOf(address)}`;
+  const scheme = isSecure || /^https:/i.test(address) ? "https" : "http";
+  return `${scheme}://${addressOf(address)}`;
 }
 
 /**

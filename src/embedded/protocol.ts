@@ -149,7 +149,8 @@ export function readMessages<Message>(stream: Readable, receive: (message: Messa
     try {
       message = { ...JSON.parse(line) }; // the spread turns `null` and other primitives into objects
     } catch {
-      return void stream.destroy();
+      stream.destroy();
+      return;
     }
     receive(message);
   });

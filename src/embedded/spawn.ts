@@ -43,6 +43,7 @@ export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram
   assert(!launch.isTemporary || launch.shared === undefined, "a directory that is removed at the end isn't shared");
   assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never goes back to a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
+  // Without --max-semi-space-size, V8 would grow the member's young generation to 200 MiB.
   // The member ignores the --data-dir argument. It is there to identify the process in the output of `ps`.
   const args = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
   const env = environment();
@@ -70,9 +71,12 @@ function unref(handle: object | null | undefined): void {
  */
 function fileOf(name: keyof typeof FILES): string {
   const here: string | undefined = import.meta.filename;
-  const relative = FILES[name][here?.endsWith("/embedded/spawn.ts") ? "source" : "bundle"];
-  const file = here && path.resolve(path.dirname(here), relative);
-  if (file && existsSync(file)) return file;
+  if (here) {
+    const { source, bundle } = FILES[name];
+    const isSourceCheckout = here.endsWith("/embedded/spawn.ts");
+    const file = path.resolve(path.dirname(here), isSourceCheckout ? source : bundle);
+    if (existsSync(file)) return file;
+  }
   throw new Error(
     'keelson/embedded cannot find the program of its member, probably because a bundler has included the package. Keep "keelson" external: ' +
       'serverExternalPackages: ["keelson"] in Next.js, --external:keelson in esbuild, externals in webpack, ssr.external in Vite. ' +

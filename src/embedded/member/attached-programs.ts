@@ -16,8 +16,10 @@ const UNREAD_BYTES_MAX = 1024 * 1024;
 const BACKLOG_LINES_MAX = 100;
 
 export class AttachedPrograms implements Owner {
+  /** The member's own entry script and version, and the hashes of its options. Both are sent in the greeting. */
   readonly #program: MemberProgram;
   readonly #fingerprint: Fingerprint;
+  /** Tracks the program that started this member. After SIGTERM, the member exits when that program disconnects. */
   readonly #starter: Starter | undefined;
   readonly #gone = Promise.withResolvers<"released" | "broken">();
   /** The connections that have been sent a greeting. They keep the member running. */
@@ -41,6 +43,10 @@ export class AttachedPrograms implements Owner {
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   }
 
+  /**
+   * Resolves when the member must stop. "released" is an orderly stop. With "broken", the member first waits briefly
+   * for a program that is exiting, in order to revoke that program's locks.
+   */
   get gone(): Promise<"released" | "broken"> {
     return this.#gone.promise;
   }
@@ -54,6 +60,8 @@ export class AttachedPrograms implements Owner {
     assert(this.#phase === "used" || this.#attached.size === 0, "a new member has no attached programs");
     const isIdle = this.#phase === "used" && this.#attached.size === 0;
     const own = { pid: process.pid, program: this.#program, fingerprint: this.#fingerprint };
+    // `readsLists` announces that this member can read the current format of the files in which programs record their
+    // locks. Without it, programs use the format of version 0.3.0.
     socket.write(encode({ type: "greeting", ...own, isIdle, readsLists: true }));
   };
 
@@ -63,7 +71,8 @@ export class AttachedPrograms implements Owner {
     this.#state.set(report.type, report);
     for (const socket of this.#attached) socket.write(encode(report));
     // A startup failure also goes to standard output, because the starting program may not have attached yet.
-    if ("reason" in report) await new Promise((resolve) => process.stdout.write(encode(report), resolve));
+    const isStartupFailure = "reason" in report;
+    if (isStartupFailure) await new Promise((resolve) => process.stdout.write(encode(report), resolve));
   }
 
   onDisconnect(listener: () => void): void {
@@ -91,9 +100,15 @@ export class AttachedPrograms implements Owner {
       void this.report({ type: "upgrading" });
       this.#leave();
     } else if (type === "stop") {
-      if (this.#phase === "used" && this.#greeted.size === 1) return this.#leave();
-      this.#remove(socket);
-      socket.end();
+      // A member that was never used keeps running, because the program that started it is about to attach.
+      const wasUsed = this.#phase === "used";
+      const isLastConnection = this.#greeted.size === 1;
+      if (wasUsed && isLastConnection) {
+        this.#leave(); // the socket stays open, so that the program can wait for this process to exit
+      } else {
+        this.#remove(socket);
+        socket.end();
+      }
     }
   }
 
@@ -104,7 +119,8 @@ export class AttachedPrograms implements Owner {
 
   #remove(socket: Socket): void {
     this.#attached.delete(socket);
-    if (this.#greeted.delete(socket) && this.#greeted.size === 0) this.#linger = this.#leaveLater();
+    const wasGreeted = this.#greeted.delete(socket);
+    if (wasGreeted && this.#greeted.size === 0) this.#linger = this.#leaveLater();
     this.#starter?.left(socket);
   }
 
@@ -112,9 +128,9 @@ export class AttachedPrograms implements Owner {
   #handOver(): void {
     if (this.#phase === "leaving") return;
     void this.report({ type: "handing-over" });
-    // If no program is left to start a new member, this member must release the exiting starter's locks itself, which
-    // "broken" makes it do.
-    this.#leave(this.#attached.size === 0 ? "broken" : "released");
+    // If no program is left to start a new member, this member must revoke the exiting starter's locks itself.
+    const mustRevokeLocks = this.#attached.size === 0;
+    this.#leave(mustRevokeLocks ? "broken" : "released");
   }
 
   /** Schedules the exit for LINGER_MS from now, unless a program is connected by then. */

@@ -31,6 +31,7 @@ export const program = {
   file: process.argv[1] ?? "",
   nodeOptions: process.env["NODE_OPTIONS"] ?? "",
 };
+/** The applications that use this member: all that attach to a shared member, or the parent of a private member. */
 export const owner: Owner = launch.shared
   ? new AttachedPrograms(program, launch.shared, launch.starter)
   : parentProgram(launch);
@@ -39,6 +40,7 @@ process.on("exit", () => cleanups.dispose());
 void owner.gone.then(() => setTimeout(abort, STOP_MS_MAX));
 
 exitIfDataIsGone();
+// Undefined if the directory is locked or unusable. In both cases, the reason has been reported.
 const claimed = await claimDirectory().catch((error: unknown) => {
   const subject = launch.isTemporary ? "cannot use a temporary directory; check TMPDIR" : `--data-dir ${launch.dir}`;
   return owner.report({ type: "refused", code: "other", reason: `${subject}: ${messageOf(error)}` });
@@ -66,7 +68,7 @@ async function claimDirectory(): Promise<MemberSockets | undefined> {
     cleanups.defer(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
   }
   makeDirectory(dir);
-  if (!shared) dismissIdleMember(dir);
+  if (!shared) dismissIdleMember(dir); // a shared member without applications may still hold the lock
   const sockets = cleanups.use(new MemberSockets(dir, owner.accept));
   if (await sockets.open({ waitMs: shared ? RACE_MS : PREDECESSOR_MS })) return sockets;
   const reason = `--data-dir ${dir}: ${inUse(path.join(dir, "member")).message}`;

@@ -36,12 +36,13 @@ export class DeadHolders {
   async release(): Promise<boolean> {
     try {
       const holders = holdersIn(this.#run);
-      const { ended = [], unknown = [], running } = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
+      const byState = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
+      const { ended = [], unknown = [], running = [] } = byState;
       if (this.member === undefined) return holders.length > 0;
       if (ended.length > 0) await revokeAll(this.member, await this.#seriesOf(ended));
       // A holder whose state cannot be determined is forgotten, so its leases expire after their TTL.
       await Promise.all([...ended, ...unknown].map(({ file }) => rm(file, { force: true })));
-      return running !== undefined;
+      return running.length > 0;
     } catch {
       return true; // the cluster has no leader, or the directory was deleted
     }
@@ -71,7 +72,11 @@ export class DeadHolders {
   /** Calls `release` repeatedly for a short time. Use this when an application has disconnected unexpectedly. */
   async releaseSoon(): Promise<void> {
     const endMs = performance.now() + EXIT.waitMs;
-    while ((await this.release()) && performance.now() < endMs) await delay(EXIT.pollMs);
+    for (;;) {
+      const mayHaveHolders = await this.release();
+      if (!mayHaveHolders || performance.now() >= endMs) return;
+      await delay(EXIT.pollMs);
+    }
   }
 }
 

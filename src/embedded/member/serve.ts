@@ -40,7 +40,7 @@ interface Parts extends Host {
 
 /** Runs the member until its owner stops it or disconnects, and resolves with the exit status for the process. */
 export async function serve(launch: Launch, host: Host): Promise<number> {
-  reserveBcrypt();
+  reserveBcrypt(); // loads the library now, because a deployment may delete this package while the member runs
   try {
     const { config: loaded, warnings } = loadConfig([...launch.flags, `--data-dir=${realpathSync(launch.dir)}`], {});
     const config = embeddedConfig(loaded, launch, host.sockets);
@@ -62,18 +62,18 @@ export async function serve(launch: Launch, host: Host): Promise<number> {
 function embeddedConfig(loaded: ServerConfig, { secrets }: Launch, { clientSocket }: MemberSockets): ServerConfig {
   const inMemory = new Map(Object.entries(secrets).map(([name, text]) => [name, Buffer.from(text)]));
   const socketUrl = `unix://${encodeURI(clientSocket)}`;
+  const hasPeerPort = loaded.listenPeerUrls.some(({ socketFile }) => socketFile === undefined);
+  const hasClientPort = loaded.listenClientUrls.some(({ socketFile }) => socketFile === undefined);
   return {
     ...loaded,
     listenClientUrls: loaded.listenClientUrls.filter(({ url }) => url !== SOCKET_URL),
     listenPeerUrls: loaded.listenPeerUrls.filter(({ url }) => url !== SOCKET_URL),
     advertiseClientUrls: loaded.advertiseClientUrls.map((url) => (url === SOCKET_URL ? socketUrl : url)),
     security: { ...loaded.security, inMemory },
-    isAlone: loaded.listenPeerUrls.every(({ socketFile }) => socketFile !== undefined),
-    carriesLeases: [...loaded.listenPeerUrls, ...loaded.listenClientUrls].every(
-      ({ socketFile }) => socketFile !== undefined,
-    ),
-    endsSpaceAlarm: true,
-    growsFromOne: true,
+    isAlone: !hasPeerPort,
+    carriesLeases: !hasPeerPort && !hasClientPort, // lease TTLs keep running while the member is down
+    endsSpaceAlarm: true, // the member disarms its NOSPACE alarm once there is free space again
+    growsFromOne: true, // a single-member cluster may grow when `cluster` lists further members
   };
 }
 
@@ -85,7 +85,8 @@ async function restore(file: string, config: ServerConfig, owner: Owner): Promis
     await restoreSnapshot(file, { ...config, initialClusterState: "new" });
   } catch (error) {
     if (!(error instanceof DataLossError)) throw error;
-    const next = initialClusterState === "auto" ? "" : ", and replace this member with `db.cluster`";
+    const rejoinsAutomatically = initialClusterState === "auto";
+    const next = rejoinsAutomatically ? "" : ", and replace this member with `db.cluster`";
     throw new ServerConfigError(
       `\`restoreFrom\` is refused, because the cluster that began with this backup is running; to get its data, remove \`restoreFrom\`${next}`,
     );
@@ -97,6 +98,7 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
   let isOwnerGone = false;
   const ownerGone = owner.gone.then(async (how) => {
     isOwnerGone = true;
+    // "broken" means that an application has disconnected without `stop`. It is probably exiting, and may hold locks.
     if (how === "broken") await Promise.race([holders.releaseSoon(), delay(LAST_RELEASE_MS)]);
   });
   owner.onDisconnect?.(() => void holders.releaseSoon());
@@ -110,7 +112,7 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
   }
   // A clean exit that the owner didn't request means that the member was removed from the cluster. Report that as a
   // failure, or the applications of a shared member would restart it, and it would rejoin.
-  const isShared = owner.accept !== undefined;
+  const isShared = owner.accept !== undefined; // only a shared member accepts control connections
   if (ending === 0 && !isOwnerGone && isShared) await owner.report({ type: "failed", problem: "exited with status 0" });
   return ending;
 }
@@ -121,12 +123,13 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
   const state = { wasReady: false, hasLeader: false };
   const reportReadiness = (): void => void owner.report({ type: "ready", isReady: state.wasReady && state.hasLeader });
   return {
-    starting(adopt) {
-      sockets.acceptClient = adopt;
+    starting(acceptClient) {
+      sockets.acceptClient = acceptClient;
       holders.member = undefined;
       if (state.wasReady) {
         // The server is restarting within this process, and may need manual intervention before it is ready again.
-        Object.assign(state, { wasReady: false, hasLeader: false });
+        state.wasReady = false;
+        state.hasLeader = false;
         reportReadiness();
       }
       watch.pin([config.dataDir]); // not the log and store directories yet, because startup may quarantine them
@@ -148,8 +151,10 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       watch.pin([config.dataDir, layout.wal, layout.store]);
     },
     started: () => void owner.report({ type: "listening" }),
+    // The disk is full, and the member serves only reads. That counts as ready, so that `open` resolves.
     readOnly() {
-      Object.assign(state, { wasReady: true, hasLeader: true });
+      state.wasReady = true;
+      state.hasLeader = true;
       reportReadiness();
     },
     leader(member) {

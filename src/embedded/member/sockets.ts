@@ -32,6 +32,7 @@ export class MemberSockets implements Disposable {
   readonly #acceptors = new Map<SocketName, Accept>([["client", (socket) => this.acceptClient(socket)]]);
   readonly #servers: Server[] = [];
   #lock: DirectoryLock | undefined;
+  /** The directory that contains the sockets: `run`, or a temporary directory whose path is recorded in `run`. */
   #directory: string;
 
   constructor(dir: string, acceptControl: Accept | undefined) {
@@ -56,6 +57,7 @@ export class MemberSockets implements Disposable {
       if (performance.now() >= deadline) return false;
       await delay(Math.random() * POLL_MS);
     }
+    // Remove the stale sockets of the previous member, and those of an earlier call.
     for (const directory of [socketDirectoryOf(run), this.#directory]) this.#removeSockets(directory);
     await this.#listenIn(run).catch(() => {
       // The run directory is unsuitable for sockets, so use a private temporary directory.
@@ -84,7 +86,9 @@ export class MemberSockets implements Disposable {
 
   /** Removes the sockets, and releases the lock. Called when the process exits. */
   [Symbol.dispose](): void {
-    if (this.#lock !== undefined || this.#directory !== this.run) this.#removeSockets(this.#directory);
+    // Without the lock, the sockets in the run directory may be another member's. A temporary directory is always ours.
+    const ownsSockets = this.#lock !== undefined || this.#directory !== this.run;
+    if (ownsSockets) this.#removeSockets(this.#directory);
     this.#lock?.release();
   }
 
@@ -93,7 +97,7 @@ export class MemberSockets implements Disposable {
    */
   #tryLock(): boolean {
     this.#lock?.release();
-    this.#lock = undefined;
+    this.#lock = undefined; // in case the next line throws
     this.#lock = tryLockDirectory(this.run);
     return this.#lock !== undefined;
   }

@@ -97,10 +97,14 @@ function fileIdentityOf({ ino, birthtimeNs }: BigIntStats): string {
 
 /** Lists the holders that have a file in the directory `run`. Throws a system error if it cannot be read. */
 export function holdersIn(run: string): readonly Holder[] {
-  return readdirSync(run).flatMap((name) => {
-    const { pid, startedAt = "", scope = "" } = FILE_NAME.exec(name)?.groups ?? {};
-    return pid === undefined ? [] : { pid: Number(pid), startedAt, scope, file: path.join(run, name) };
-  });
+  const holders: Holder[] = [];
+  for (const name of readdirSync(run)) {
+    const fields = FILE_NAME.exec(name)?.groups;
+    if (fields === undefined) continue;
+    const { pid, startedAt = "", scope = "" } = fields;
+    holders.push({ pid: Number(pid), startedAt, scope, file: path.join(run, name) });
+  }
+  return holders;
 }
 
 /** Returns all series that a holder has recorded. Rejects with a system error if its file cannot be read. */
@@ -111,6 +115,7 @@ export async function readSeries({ file }: Holder): Promise<readonly bigint[]> {
   return parseSeries(content.match(LINE) ?? []);
 }
 
+/** Parses hexadecimal series. Series 0 is never issued, so it is ignored. */
 function parseSeries(texts: readonly string[]): readonly bigint[] {
   return texts.map((text) => BigInt(`0x${text}`)).filter((series) => series !== 0n);
 }

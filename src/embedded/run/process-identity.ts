@@ -51,7 +51,7 @@ export function stateOf(
 ): "running" | "ended" | "unknown" {
   if (scope !== own.scope) return "unknown";
   try {
-    process.kill(pid, 0);
+    process.kill(pid, 0); // signal 0 only checks that the process exists
   } catch (error) {
     if (isSystemError(error) && error.code === "ESRCH") return "ended";
   }

@@ -24,8 +24,12 @@ export type SocketName = "client" | "control";
 /** The endpoint that messages show for an embedded member. It is never resolved or dialed. */
 export const EMBEDDED_ENDPOINT = "embedded:2379";
 
+/** This file has two lines: the device and inode of the run directory, and the path of the socket directory. */
 const POINTER_FILE = "sockets";
-/** Matches a temporary directory whose path has no special characters, and is short enough to contain a socket. */
+/**
+ * Matches a temporary directory whose path has no special characters, and at most 60 bytes (a slash and 59 more).
+ * Appending "/keelson-<16 digits>/run/control.sock" adds 42 bytes, which stays within macOS's limit of 103 for sockets.
+ */
 const USABLE_TMPDIR = /^\/[\w./+@-]{0,59}$/;
 
 /**
@@ -34,8 +38,8 @@ const USABLE_TMPDIR = /^\/[\w./+@-]{0,59}$/;
  */
 export function runDirectoryOf(dir: string): string {
   const run = path.join(realpathSync(dir), "run");
-  const other = `${run}.keelson`;
-  return existsSync(other) || isForeign(run) ? other : run;
+  const fallback = `${run}.keelson`;
+  return existsSync(fallback) || isForeign(run) ? fallback : run;
 }
 
 /** Whether the path `run` is taken by a file or directory that Keelson did not create. */

@@ -22,12 +22,14 @@ export class Candidate {
     const { stdout, stderr } = spawnMember(launch, program).on("error", (error) => {
       this.refusal = { type: "refused", code: "other", reason: messageOf(error) };
     });
-    const refused = (refusal: Refusal): void => {
+    const onRefusal = (refusal: Refusal): void => {
       this.refusal = refusal;
     };
-    const printed = stderr && readLines(stderr, (line) => print(decodeStderr(line)));
+    // The pipes are missing if the process could not be spawned.
+    const stderrClosed = stderr && readLines(stderr, (line) => print(decodeStderr(line)));
+    const stdoutClosed = stdout && readMessages(stdout, onRefusal);
     // The member is detached, so there is no "exit" event for it. It has exited when both of its pipes have closed.
-    void Promise.all([stdout && readMessages(stdout, refused), printed]).then(() => {
+    void Promise.all([stdoutClosed, stderrClosed]).then(() => {
       this.hasExited = true;
     });
   }

@@ -16,7 +16,7 @@ export class ControlConnection {
   readonly greeting: Promise<Greeting | undefined>;
   readonly closed: Promise<void>;
   /** The handler for the reports that the member sends after an "attach" request. */
-  receive: (report: Report) => void = () => undefined;
+  onReport: (report: Report) => void = () => undefined;
   isGreeted = false;
   readonly #socket: Socket;
 
@@ -28,12 +28,12 @@ export class ControlConnection {
     // If the event loop has stalled, setImmediate lets it read a greeting that has already arrived before timing out.
     const deadline = setTimeout(() => setImmediate(() => reject(new Error(timeoutMessage))), GREETING_MS_MAX).unref();
     this.greeting = promise.finally(() => clearTimeout(deadline));
-    const receive = (report: Report): void => {
-      this.isGreeted = true;
+    const dispatch = (report: Report): void => {
+      this.isGreeted = true; // the member's first message is always the greeting
       if (report.type === "greeting") resolve(report);
-      else this.receive(report);
+      else this.onReport(report);
     };
-    this.closed = readMessages(this.#socket, receive).then(() => resolve(undefined));
+    this.closed = readMessages(this.#socket, dispatch).then(() => resolve(undefined));
   }
 
   get isOpen(): boolean {

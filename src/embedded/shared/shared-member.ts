@@ -56,6 +56,7 @@ interface Outcome {
 }
 
 export class SharedMember extends MemberProcess {
+  /** The hashes of this application's options, for comparison with those of a running member. */
   readonly #fingerprint: Fingerprint;
   readonly #supervised: Promise<void>;
   readonly #launch: Launch;
@@ -67,6 +68,7 @@ export class SharedMember extends MemberProcess {
   #data: PinnedDirectory | undefined;
   /** The entry script and version of the last member that this application has seen running. */
   #lastProgram: MemberProgram | undefined;
+  /** The version of this application's package. It is read again for each candidate, in case of an upgrade on disk. */
   #version: string;
   #isStopOverdue = false;
   #stopped: Promise<void> | undefined;
@@ -131,15 +133,23 @@ export class SharedMember extends MemberProcess {
       // After `stop`, keep polling until a running candidate can be told to stop too. Otherwise it would be left
       // behind.
       const isCandidateRunning = candidate !== undefined && !candidate.hasExited;
-      if (this.ended.aborted && (!isCandidateRunning || this.#isStopOverdue)) return {};
+      const mustAwaitCandidate = isCandidateRunning && !this.#isStopOverdue;
+      if (this.ended.aborted && !mustAwaitCandidate) return {};
+
       const outcome = await this.#tryConnect();
-      if (outcome !== undefined)
-        return candidate?.refusal?.type === "refused" ? this.#refusedBy(candidate.refusal) : outcome;
+      if (outcome !== undefined) {
+        // The candidate's own startup error explains more than the closed connection does.
+        if (candidate?.refusal?.type === "refused") return this.#refusedBy(candidate.refusal);
+        return outcome;
+      }
+
       if (candidate?.hasExited) {
         const refused = candidate.refusal;
         if (refused === undefined) return { problem: this.exited("exited during its start") };
         const waitMs = (await hasRunningMember(this.dir)) ? IN_USE.privateMs : IN_USE.silentMs;
-        if (refused.type === "refused" || performance.now() > firstStartMs + waitMs) {
+        const isStartupError = refused.type === "refused"; // otherwise the candidate only found the directory locked
+        const hasTimedOut = performance.now() > firstStartMs + waitMs;
+        if (isStartupError || hasTimedOut) {
           // Before giving up, check whether another application has started a member in the meantime.
           const lastOutcome = await this.#tryConnect();
           return lastOutcome ?? this.#refusedBy(refused);
@@ -172,6 +182,7 @@ export class SharedMember extends MemberProcess {
         `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; use the same, or stop all its programs first`,
       );
     this.#rememberProgram(greeting);
+    // The remaining answers, "stop" and "upgrade", ask the member to exit, so that the next attempt can replace it.
     await connection.send(answer);
     await delay(POLL_MS); // avoids a busy loop if another application keeps the member running
     return {};
@@ -184,20 +195,25 @@ export class SharedMember extends MemberProcess {
       console.error(
         `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
       );
+    // A member of version 0.3.0 omits this field, and needs the application's locks recorded in an older file format.
     this.readsLists = greeting.readsLists === true;
     const restart = { pauseMs: hasSameOptions ? 0 : YIELD_MS };
     let hasStarted = false;
+    // Set when the member announces its exit or fails to start. From then on, only its log lines matter.
     let outcome: Outcome | undefined;
-    connection.receive = (report: Report): void => {
+    connection.onReport = (report: Report): void => {
       if (outcome !== undefined && report.type !== "log") return;
       if (report.type === "upgrading") outcome = { pauseMs: YIELD_MS };
       if (report.type === "handing-over") outcome = restart;
       if (report.type === "refused") {
+        // If the member has failed with another application's options, a start with ours may still succeed.
         outcome = { ...this.#refusedBy(report), isFinal: hasSameOptions };
-        return void connection.send("stop");
+        void connection.send("stop");
+        return;
       }
       this.receive(report);
       if (report.type === "listening" && !hasStarted) this.#started(greeting);
+      // A member with peers cannot become ready without them, so its start is complete as soon as it listens.
       const isReady = report.type === "ready" && report.isReady;
       const completesStart = this.#launch.isAlone ? isReady : report.type === "listening";
       if (completesStart) hasStarted = true;
@@ -234,10 +250,12 @@ export class SharedMember extends MemberProcess {
   #startCandidate(): Candidate {
     const own = ownProgram();
     const last = this.#lastProgram;
-    const program = last !== undefined && isNewer(last, own) && existsSync(last.file) ? last : own;
+    const hasNewerProgram = last !== undefined && isNewer(last, own) && existsSync(last.file);
+    const program = hasNewerProgram ? last : own;
     this.#version = own.version;
-    const restart = this.#data === undefined ? {} : { isRestart: true, restoreFrom: undefined };
-    const launch = { ...this.#launch, dir: this.dir, starter: ownIdentity(), ...restart };
+    let launch: Launch = { ...this.#launch, dir: this.dir, starter: ownIdentity() };
+    const isRestart = this.#data !== undefined;
+    if (isRestart) launch = { ...launch, isRestart, restoreFrom: undefined };
     return new Candidate(launch, program, (report) => this.print(report));
   }
 }
