@@ -77,11 +77,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    [
-      "db/replica/leases/leader-leases.ts",
-      "if (isRenewal && (isKeyLease || lease.remainingSeconds > 0)) {",
-      "if (isRenewal && isKeyLease) {",
-    ],
+    ["db/replica/leases/leader-leases.ts", "isKeyLease || lease.remainingSeconds > 0", "isKeyLease"],
   ),
   memberBug(
     {

@@ -293,6 +293,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 1000,
     },
-    ["db/replica/leases/leader-leases.ts", "    if (!isRenewal && askedAt > this.node.ledAt) return undefined;\n", ""],
+    ["db/replica/leases/leader-leases.ts", "      if (askedAt > this.node.ledAt) return undefined;\n", ""],
   ),
 ];

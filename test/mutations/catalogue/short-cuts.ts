@@ -111,7 +111,7 @@ export const shortCutBugs: readonly PlantedBug[] = [
   }),
   bug("members", 734, "key-lease-renewed-in-memory", "a key lease is renewed without becoming an ordinary one", {
     file: "src/db/replica/leases/leader-leases.ts",
-    find: "(isKeyLease || lease.remainingSeconds > 0)",
+    find: "isKeyLease || lease.remainingSeconds > 0",
     replace: "lease.remainingSeconds > 0",
   }),
   bug("members", 735, "keys-expire-a-second-late", "a leader looks only for keys that were due a second ago", {

@@ -53,21 +53,49 @@ export class ClockNote {
     const { noted, restored, clock } = this;
     const now = clock.now();
     if (term === UNSET_TERM) return;
-    if (term === noted?.term && now - this.checkedAt < CHECK_MS) return;
+    // A new term is saved immediately. Within a term, the note is checked at most once per CHECK_MS.
+    const isSameTerm = noted !== undefined && noted.term === term;
+    if (isSameTerm && now - this.checkedAt < CHECK_MS) return;
     this.checkedAt = now;
-    const wallOffsetMs = offsetMs + now - clock.wallMs();
-    // Until a newer timestamp arrives, the replica runs on the restored state, which already includes the lag and
-    // AHEAD_MS.
-    const isRestored = term === restored?.term && timeMs === restored.timeMs;
-    if (term === noted?.term) {
-      const lagMs = wallOffsetMs - noted.offsetMs + (isRestored ? LAG_MS.noted : 0);
-      // Rewrite the note early, when the leader's timestamps have used up half of AHEAD_MS.
-      const isFarEnoughAhead = isRestored || timeMs + AHEAD_MS / 2 < noted.timeMs;
-      if (isFarEnoughAhead && lagMs >= LAG_MS.min && lagMs <= LAG_MS.max) return;
-    }
-    this.noted = { term, timeMs: isRestored ? timeMs : timeMs + AHEAD_MS, offsetMs: wallOffsetMs - LAG_MS.noted };
+
+    const clusterNow = now + offsetMs;
+    const running: RunningClock = {
+      timeMs,
+      wallOffsetMs: clusterNow - clock.wallMs(),
+      isRestored: restored !== undefined && restored.term === term && restored.timeMs === timeMs,
+    };
+    if (isSameTerm && isFarEnoughAhead(noted, running) && isLagInRange(noted, running)) return;
+
+    this.noted = {
+      term,
+      timeMs: running.isRestored ? timeMs : timeMs + AHEAD_MS,
+      offsetMs: running.wallOffsetMs - LAG_MS.noted,
+    };
     this.note.write(this.noted);
   }
+}
+
+/** The replica's clock, in a form that can be compared with the note. */
+interface RunningClock {
+  readonly timeMs: number;
+  /** The cluster time minus the wall clock time. */
+  readonly wallOffsetMs: number;
+  /**
+   * Whether no newer timestamp has arrived since the restart. The replica then still runs on the state from the note,
+   * which already includes AHEAD_MS and the lag.
+   */
+  readonly isRestored: boolean;
+}
+
+/** Whether the leader's timestamps have used up less than half of AHEAD_MS, which leaves time to rewrite the note. */
+function isFarEnoughAhead(noted: ClockState, running: RunningClock): boolean {
+  return running.isRestored || running.timeMs + AHEAD_MS / 2 < noted.timeMs;
+}
+
+function isLagInRange(noted: ClockState, running: RunningClock): boolean {
+  let lagMs = running.wallOffsetMs - noted.offsetMs;
+  if (running.isRestored) lagMs += LAG_MS.noted; // the running clock itself lags the cluster by this much
+  return lagMs >= LAG_MS.min && lagMs <= LAG_MS.max;
 }
 
 /** Returns the timestamp for a backup taken now, or undefined if the member has never learned the cluster time. */

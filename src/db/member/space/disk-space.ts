@@ -21,8 +21,10 @@ const FREE_BYTES_MIN = 6 * MIB;
  * less than half a segment.
  */
 const ROTATION_BYTES = 12 * MIB;
-/** The disk space that a write needs, as a multiple of its size: once in the log, and up to twice in the store. */
-const WRITE_FACTOR = 3;
+/** The most disk space that a write needs in the store, as a multiple of its size. */
+const STORE_COPIES = 2;
+/** The total disk space that a write needs, as a multiple of its size. The log holds one more copy. */
+const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
@@ -118,32 +120,28 @@ export class DiskSpace {
   private measure(): void {
     const { member, clock, storage } = this.parts;
     const { replica } = member;
+    const { store } = member.watchable;
     this.measured = {
       atMs: clock.now(),
-      sizeBytes: member.watchable.store.sizeBytes,
+      sizeBytes: store.sizeBytes,
       appendedBytes: replica.appendedBytes,
       appliedIndex: replica.appliedIndex,
     };
     const freeBytes = this.queryFreeBytes();
     if (freeBytes === undefined) return;
-    const { bytesOnDisk, bytesInUse } = storage.engines.sizes();
-    const unusedBytes = bytesOnDisk - bytesInUse;
-    const { reserveBytes, nextSegmentBytes } = replica.logNeeds;
-    const freeAfterLogReserve = freeBytes - reserveBytes;
-    const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
-    // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
-    const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
-    const usableBytes = freeAfterLogReserve + unusedBytes - marginBytes;
-    const isDiskFull = freeAfterLogReserve < FREE_BYTES_MIN;
-    this.roomBytes = isDiskFull ? 0 : Math.min(roomBytesMax, usableBytes);
-    this.guaranteedBytes = Math.min(this.roomBytes, freeAfterLogReserve - FREE_BYTES_MIN);
-    // `unstoredBytes` is the size of the writes in flight. Subtract only their copies in the store, not in the log.
-    this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
-    // On a small disk the log's reserve can exceed the free space, so count at least a quarter of it for the store.
-    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, freeAfterLogReserve) + unusedBytes });
-    this.unmeasuredBytes = replica.unstoredBytes;
-    const { pendingWrites, unflushedCommits, compaction } = member.watchable.store;
-    this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && compaction === "done";
+
+    const disk = { freeBytes, storeFile: storage.engines.sizes(), log: replica.logNeeds };
+    const { roomBytes, guaranteedBytes } = capacityOf(disk, store.liveKeys);
+    this.roomBytes = roomBytes;
+    this.guaranteedBytes = guaranteedBytes;
+    this.used = usageOf(disk);
+
+    const inFlightBytes = replica.unstoredBytes;
+    this.freeBytes = freeBytes - STORE_COPIES * inFlightBytes;
+    this.unmeasuredBytes = inFlightBytes;
+    this.wasSettled = store.pendingWrites === 0 && store.unflushedCommits === 0 && store.compaction === "done";
+
+    // Only a single-member cluster limits its writes to what fits on the disk.
     this.parts.replica.setDiskSpace({
       freeBytes: this.freeBytes,
       roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
@@ -163,4 +161,45 @@ export class DiskSpace {
       throw error;
     }
   }
+}
+
+interface DiskMeasurement {
+  /** The free space on the file system. */
+  readonly freeBytes: number;
+  readonly storeFile: { readonly bytesOnDisk: number; readonly bytesInUse: number };
+  readonly log: {
+    /** The space that the next segment still needs. */
+    readonly nextSegmentBytes: number;
+    /** The space that must be kept free for that segment now. */
+    readonly reserveBytes: number;
+  };
+}
+
+/** Computes how much more data the store can hold. The results are described at the fields of DiskSpace. */
+function capacityOf(disk: DiskMeasurement, liveKeys: number): { roomBytes: number; guaranteedBytes: number } {
+  const { freeBytes, log } = disk;
+  const availableBytes = freeBytes - log.reserveBytes;
+  const marginBytes = MARGIN_BYTES + DELETION_BYTES * liveKeys;
+  let roomBytes = availableBytes + freePageBytes(disk) - marginBytes;
+
+  // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
+  const lacksSpaceForSegment = freeBytes < log.nextSegmentBytes + FREE_BYTES_MIN;
+  if (lacksSpaceForSegment) roomBytes = Math.min(roomBytes, ROTATION_BYTES);
+
+  const isDiskFull = availableBytes < FREE_BYTES_MIN;
+  if (isDiskFull) roomBytes = 0;
+
+  return { roomBytes, guaranteedBytes: Math.min(roomBytes, availableBytes - FREE_BYTES_MIN) };
+}
+
+/** Computes `DiskSpace.used`. */
+function usageOf(disk: DiskMeasurement): number {
+  const { freeBytes, storeFile, log } = disk;
+  // On a small disk the log's reserve can exceed the free space, so the store gets at least a quarter of that space.
+  const availableBytes = Math.max(freeBytes / 4, freeBytes - log.reserveBytes);
+  return diskPressure({ bytesInUse: storeFile.bytesInUse, roomBytes: availableBytes + freePageBytes(disk) });
+}
+
+function freePageBytes({ storeFile }: DiskMeasurement): number {
+  return storeFile.bytesOnDisk - storeFile.bytesInUse;
 }

@@ -312,15 +312,8 @@ export class LeaderLeases {
   }
 
   /**
-   * Returns the response to a request, or undefined if the request must wait. There are two main reasons to wait.
-   *
-   * A renewal waits until the lease's checkpoint is cleared. Otherwise the next leader would start from the checkpoint,
-   * and grant less time than is promised here. The entry that clears a checkpoint also converts a key lease to an
-   * ordinary lease. This method adds such leases to `clearings`, and the caller appends the entry.
-   *
-   * Every other response waits until a majority has confirmed this leader after the request arrived. Suppose members 2
-   * and 3 wrongly conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives
-   * every lease more time than that. But "lease not found" may be wrong: 2 may have granted the lease since.
+   * Returns the response to a request, or undefined if the request must wait. If it must wait for a log entry that
+   * clears the lease's checkpoint, the lease is added to `clearings`, and the caller appends that entry.
    */
   private answerTo(
     { request, askedAt }: QueuedRequest,
@@ -328,21 +321,33 @@ export class LeaderLeases {
   ): LeaseAnswer | undefined {
     const store = this.actions.store();
     // A key lease that the running command has converted has no deadline until `applied` adds it to `clock`.
-    if (store.phase === "applying" && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
+    const isBeingConverted = store.phase === "applying" && store.convertedLeases.some(({ id }) => id === request.lease);
+    if (isBeingConverted) return undefined;
+
     const lease = store.lease(request.lease);
     const expiresAt = this.expiryOf(lease) ?? 0; // a lease that is missing or being revoked counts as long expired
     // A put may still extend an overdue key lease, so a key lease is alive until a log entry expires it.
     const isKeyLease = lease?.deadlineMs !== undefined;
     const isAlive = lease !== undefined && (isKeyLease || expiresAt > now);
     const isRenewal = isAlive && request.action === "keep-alive";
-    if (!isRenewal && askedAt > this.node.ledAt) return undefined;
-    if (!isAlive) return { id: request.id, time: undefined };
-    if (isRenewal && this.inCheckpoint.has(lease.id)) return undefined;
-    if (isRenewal && expiresAt <= now) return undefined; // a renewal must not revive an overdue key
-    if (isRenewal && (isKeyLease || lease.remainingSeconds > 0)) {
-      if (!this.clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
-      this.clearing.add(lease.id);
-      return undefined;
+
+    if (isRenewal) {
+      if (this.inCheckpoint.has(lease.id)) return undefined; // that checkpoint must be applied, and then cleared
+      if (expiresAt <= now) return undefined; // a renewal must not revive an overdue key
+      // The next leader would start from a checkpoint or a key lease's deadline, and grant less time than is promised
+      // here. So first replicate a checkpoint of 0, which removes either.
+      const hasReplicatedExpiry = isKeyLease || lease.remainingSeconds > 0;
+      if (hasReplicatedExpiry) {
+        if (!this.clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
+        this.clearing.add(lease.id);
+        return undefined;
+      }
+    } else {
+      // Wait until a majority has confirmed this leader after the request arrived. Suppose members 2 and 3 wrongly
+      // conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives every lease
+      // more time than that. But "lease not found" may be wrong: 2 may have granted the lease since.
+      if (askedAt > this.node.ledAt) return undefined;
+      if (!isAlive) return { id: request.id, time: undefined }; // "lease not found"
     }
     return { id: request.id, time: this.serve(lease, { action: request.action, expiresAt, now }) };
   }
