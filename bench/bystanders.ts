@@ -45,7 +45,9 @@ const OPERATIONS: Readonly<Record<string, (client: Client, at: number) => Promis
 await using started = new AsyncDisposableStack();
 const sides = [];
 for (const factor of FACTORS) sides.push(await startBeside(factor * scale));
-console.log(`| us of the member's CPU | ${FACTORS.map((factor) => `x ${factor}`).join(" | ")} | last : first |`);
+console.log(
+  `| server CPU, µs per operation | ${FACTORS.map((factor) => `${factor}× size`).join(" | ")} | largest ÷ smallest |`,
+);
 console.log(`|---|${"---:|".repeat(FACTORS.length + 1)}`);
 for (const [name, operation] of Object.entries(OPERATIONS)) {
   const turns = sides.map((side) => ({ ...side, costs: [] as number[] }));

@@ -49,15 +49,15 @@ function summary(samples: readonly number[][]): string[] {
 }
 
 const table = new Table({
-  head: ["ms: median (maximum)", "open", "program's CPU", "member's CPU", "stop"],
+  head: ["median (maximum), ms", "open", "program's CPU", "member's CPU", "stop"],
   style: { head: [], border: [] },
 });
 const directories = Array.from({ length: rounds }, (_, round) => `data-${round}`);
 table.push(["without the compile cache", ...summary([measure("first")])]);
 table.push(["new directory", ...summary(directories.map((dir) => measure(dir)))]);
 table.push(["existing directory", ...summary(directories.map((dir) => measure(dir)))]);
-table.push(["shared: a start", ...summary(directories.map((dir) => measure(dir, { shared: true })))]);
+table.push(["shared, starting the member", ...summary(directories.map((dir) => measure(dir, { shared: true })))]);
 await using _running = await open({ dir: path.join(folder, "first"), shared: true });
 const attaching = summary(directories.map(() => measure("first", { shared: true })));
-table.push(["shared: attaching", ...attaching.with(2, "-")]); // the member's CPU time counts from its start
+table.push(["shared, attaching to a running member", ...attaching.with(2, "-")]); // the member's CPU time counts from its start
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${rounds} rounds\n${table}`);

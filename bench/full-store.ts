@@ -56,7 +56,7 @@ const turns = new Turns();
 
 console.log(`${keys} keys of 16 bytes, values of ${VALUE.length}\n`);
 console.log(
-  "| side | step | seconds | CPU per key, µs | longest turn, ms of CPU | memory before, MiB | peak, MiB | elections |",
+  "| product | step | seconds | CPU per key, µs | longest event loop iteration, ms of CPU | memory before, MiB | peak memory, MiB | elections |",
 );
 console.log("|---|---|---:|---:|---:|---:|---:|---:|");
 for (const side of flags.sides.split(",")) await run(side);
@@ -70,7 +70,7 @@ async function run(side: string): Promise<void> {
 
   await step({ load: cluster.members }, () => fill(cluster));
   const reader = await leader();
-  await step({ range: [reader] }, () => download(reader, "KV/Range", encodeRange(2 ** 32)));
+  await step({ "read all keys": [reader] }, () => download(reader, "KV/Range", encodeRange(2 ** 32)));
   await step({ backup: [reader] }, () => download(reader, "Maintenance/Snapshot", new Uint8Array(5)));
 
   const follower = cluster.member(((await cluster.leader()) + 1) % 3);
@@ -89,7 +89,7 @@ async function run(side: string): Promise<void> {
   // Refused until the restarted member has been connected for some seconds.
   await eventually("the member is added", () => post(sender, "cluster/member/add", { peerURLs: [joiner.peerUrl] }));
   const load = await underLoad(write, () =>
-    step({ "a new member": [joiner], "its leader": [sender] }, () => start(joiner)),
+    step({ "add a member": [joiner], "add a member (leader)": [sender] }, () => start(joiner)),
   );
   const snapshots = await snapshotsReceived(joiner);
   if (snapshots > 1 && side === "keelson") process.exitCode = 1;

@@ -35,7 +35,9 @@ const cluster = await Cluster.start({ product: "keelson", size: 3 });
 const client = new Client({ endpoints: cluster.clientUrls });
 try {
   console.log(`${keys} keys, ${watchers} watcher(s) on each member`);
-  console.log("| phase | seconds | elections | longest turn of each member, ms of CPU |\n|---|---:|---:|---|");
+  console.log(
+    "| phase | seconds | elections | longest event loop iteration per member, ms of CPU |\n|---|---:|---:|---|",
+  );
   if ((flags.only ?? "range") === "range") await run("delete the range", { isLeased: false });
   if ((flags.only ?? "lease") === "lease") await run("revoke the lease", { isLeased: true });
   if (flags.only === "ttl") await expire();
@@ -84,7 +86,7 @@ async function expire(): Promise<void> {
   });
   await phase(`wait for the last deadline of ${await count()} keys`, () => delay(dueAt - performance.now()));
   await phase(
-    "wait until all are gone",
+    "wait until all keys are deleted",
     async () => {
       while ((await count()) > 0) await delay(POLL_MS);
     },

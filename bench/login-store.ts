@@ -44,7 +44,7 @@ const sides = [standard, brief, peer];
 const session = Buffer.from(crypto.getRandomValues(new Uint8Array(225))).toString("base64");
 for (const side of sides) await repeat(CALLERS, times(keys), (number) => side.write(`session/${number}`, session));
 
-console.log(`| requests | ${sides.map(({ name }) => name).join(" | ")} |\n|---|---:|---:|---:|`);
+console.log(`| requests so far | ${sides.map(({ name }) => name).join(" | ")} |\n|---|---:|---:|---:|`);
 const requests = (10 * keys) / TURNS;
 for (let turn = 1; turn <= TURNS; turn++) {
   const cells = [];

@@ -17,16 +17,25 @@ if (!(seconds > 0 && Number.isInteger(runs) && runs > 0)) {
 const calm = goalSettings(seconds * 1000);
 const members = wholeMembers(calm);
 const rows: readonly (readonly [string, (seed: string) => RunSettings])[] = [
-  ["core: goal, calm", () => calm],
-  ["core: goal, faults", (seed) => withFaults(calm, drawSettings(seed))],
-  ["core: swarm", (seed) => drawSettings(seed)],
-  ["members: goal, calm", () => members],
-  ["members: goal, faults", (seed) => withFaults(members, drawSettings(seed))],
-  ["members: swarm", (seed) => drawSettings(seed, { system: "members" })],
+  ["core: fixed load, no faults", () => calm],
+  ["core: fixed load with faults", (seed) => withFaults(calm, drawSettings(seed))],
+  ["core: random settings", (seed) => drawSettings(seed)],
+  ["members: fixed load, no faults", () => members],
+  ["members: fixed load with faults", (seed) => withFaults(members, drawSettings(seed))],
+  ["members: random settings", (seed) => drawSettings(seed, { system: "members" })],
 ];
 
 const table = new Table({
-  head: ["", "virtual s", "operations", "events", "events/s", "x real time", "slowest run", "x by CPU time"],
+  head: [
+    "workload",
+    "virtual s",
+    "operations",
+    "events",
+    "events/s",
+    "simulated seconds per second",
+    "slowest run",
+    "simulated seconds per CPU second",
+  ],
   style: { head: [], border: [] },
 });
 for (const [name, settings] of rows) {

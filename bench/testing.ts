@@ -17,7 +17,13 @@ if (!Number.isInteger(seeds) || seeds < 10) {
 const samples = [0.1, 0.5, 1].map((part) => Math.round(part * seeds));
 
 const table = new Table({
-  head: ["", "virtual s per seed", "seeds/s", "by CPU time", ...samples.map((seed) => `heap at ${seed}, MiB`)],
+  head: [
+    "example",
+    "simulated seconds per seed",
+    "seeds per second",
+    "seeds per CPU second",
+    ...samples.map((seed) => `heap after seed ${seed}, MiB`),
+  ],
   style: { head: [], border: [] },
 });
 await buildLibrary();

@@ -35,21 +35,18 @@ if (release !== undefined) {
   execFileSync(process.execPath, ["scripts/bundle/main.mjs"], { cwd: checkout });
   sides.push(stack.use(await start(release, ["keelson", checkout])));
 }
-sides.push(
-  stack.use(await start("the floor", ["floor"])),
-  stack.use(await start(`Redis ${redisVersion()}`, ["redis"])),
-);
+sides.push(stack.use(await start("baseline", ["floor"])), stack.use(await start(`Redis ${redisVersion()}`, ["redis"])));
 
-console.log(`| µs of CPU: program + server | ${sides.map(({ name }) => name).join(" | ")} |`);
+console.log(`| CPU per call (application + server), µs | ${sides.map(({ name }) => name).join(" | ")} |`);
 console.log(`|---|${"---:|".repeat(sides.length)}`);
-await printRow("the first puts", { method: "put", count: calls });
-await printRow("the first gets", { method: "get", count: calls });
+await printRow("put, just after startup", { method: "put", count: calls });
+await printRow("get, just after startup", { method: "get", count: calls });
 for (const side of sides) {
   await side.run({ method: "put", count: 20 * calls });
   await side.run({ method: "get", count: 30 * calls });
 }
-await printRow("put, warm", { method: "put", count: 8 * calls });
-await printRow("get, warm", { method: "get", count: 16 * calls });
+await printRow("put, after warm-up", { method: "put", count: 8 * calls });
+await printRow("get, after warm-up", { method: "get", count: 16 * calls });
 
 async function printRow(name: string, { method, count }: Order): Promise<void> {
   const used = sides.map(({ pids }) => pids.map(() => 0));

@@ -34,7 +34,7 @@ Needs redis-server. With the defaults it takes about 6 minutes.
 /** Most of the warm-up uses the fastest load. The shares add up to 1. */
 const LOADS: Readonly<Record<string, Load & { readonly warmUpShare: number }>> = {
   "1 caller": { workers: 1, callersPerWorker: 1, isContended: false, warmUpShare: 0.02 },
-  "32 callers, a lock each": { workers: 4, callersPerWorker: 8, isContended: false, warmUpShare: 0.84 },
+  "32 callers, separate locks": { workers: 4, callersPerWorker: 8, isContended: false, warmUpShare: 0.84 },
   "8 callers, one lock": { workers: 4, callersPerWorker: 2, isContended: true, warmUpShare: 0.07 },
   "16 callers in one process, one lock": { workers: 1, callersPerWorker: 16, isContended: true, warmUpShare: 0.07 },
 };
@@ -99,7 +99,7 @@ async function runLoads(): Promise<void> {
 
 async function runOccasional(): Promise<void> {
   const results = await inTurns("an occasional lock", lockOccasionally);
-  addRow("an occasional lock is acquired in, median, ms", results, (all) => formatMedian(all.flat()));
+  addRow("time to acquire a lock after a pause, median, ms", results, (all) => formatMedian(all.flat()));
 }
 
 async function runPauses(): Promise<void> {
@@ -110,7 +110,7 @@ async function runPauses(): Promise<void> {
 
 async function runKills(): Promise<void> {
   const results = await inTurns("a holder is killed", killHolder);
-  const row = `a killed holder's lock (TTL ${SHORT_TTL_SECONDS} s) is free after`;
+  const row = `takeover time after the holder is killed (TTL ${SHORT_TTL_SECONDS} s)`;
   addRow(`${row}, median, s`, results, (all) => formatMedian(all.flat()));
   addRow(`${row}, maximum, s`, results, (all) => short(Math.max(...all.flat())));
 }

@@ -10,7 +10,7 @@ import { buildLibrary, measureClient, measureImport, type Target, targetOf } fro
 import { DelayedLinks } from "./delayed-links.ts";
 import { Floor } from "./floor.ts";
 import { measureIdle, measureLoad } from "./load-row.ts";
-import { fillKeys, LOOP_ROWS, type LoopRow, loopRow, measureRow } from "./loop-rows.ts";
+import { fillKeys, LOOP_ROWS, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
 import { measureOutage } from "./outage-row.ts";
 import type { Figure } from "./report.ts";
@@ -62,7 +62,7 @@ export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
     },
   ],
   ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: besideNats }],
-  ["floor", { title: () => "the floor", missing: () => false, run: besideFloor }],
+  ["floor", { title: () => "baseline", missing: () => false, run: besideFloor }],
   ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => besideProduct(OWN, settings) }],
   [
     "release",
@@ -147,7 +147,7 @@ async function measureChosen<Side>(
 /** The outage comes last: a restarted member has to compile its code again. */
 function clusterRows(settings: Settings): Row<Cluster>[] {
   const command: Row<Cluster> = {
-    name: "start: a command that reads a key",
+    name: "CLI get command",
     measure: async (cluster) => [["time", await measureCommand(cluster), "ms"]],
   };
   return [
@@ -158,49 +158,44 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
     ),
     ...programRows(targetOf, settings),
     {
-      name: "one Node program: import of the client",
+      name: "client library: import",
       warmUp: async (cluster) => cluster.product === "keelson" && buildLibrary(),
       measure: async (cluster) => [["time", await measureImport(cluster), "ms"]],
     },
     ...[10, 100, 1000].map((watchers) =>
       warmedRow(
-        `watch, ${watchers.toLocaleString("en-US")} watchers of a key`,
+        `watch, ${watchers.toLocaleString("en-US")} watchers on one key`,
         settings,
         async (cluster: Cluster, seconds) => watchReadings(await measureFanOut(cluster, { watchers, seconds })),
       ),
     ),
-    warmedRow("watch, one watcher at 500 puts/s", settings, async (cluster: Cluster, seconds) =>
+    warmedRow("watch, 1 watcher at 500 puts/s", settings, async (cluster: Cluster, seconds) =>
       watchReadings(await measureWatchLatency(cluster, { rate: 500, seconds: 3 * seconds })),
     ),
     ...(settings.secure ? [] : [command]), // with TLS it would need the flags for certificates
     {
       name: "kill -9 of the leader",
-      measure: async (cluster) => [["no write for", await measureOutage(cluster), "s"]],
+      measure: async (cluster) => [["failover time", await measureOutage(cluster), "s"]],
     },
   ];
 }
 
 function programRows<Side>(find: (side: Side) => Promise<Target>, settings: Settings): Row<Side>[] {
   return (["put", "get"] as const).map((method) =>
-    warmedRow(`one Node program: ${method}, 100 in flight`, settings, async (side: Side, seconds) => {
+    warmedRow(`client library: ${method}, 100 in flight`, settings, async (side: Side, seconds) => {
       const { perSecond, cpu } = await measureClient(await find(side), { method, seconds });
       return [
         ["throughput", perSecond, "/s"],
-        ["the program's CPU", cpu, "us/call"],
+        ["client CPU", cpu, "µs/call"],
       ];
     }),
   );
 }
 
 function delayedRows(links: DelayedLinks, settings: Settings): Row<Cluster>[] {
-  const loops: Readonly<Record<string, LoopRow>> = {
-    "puts of 1 client": loopRow("put, 1 client"),
-    "puts of 100 clients": loopRow("put, 100 clients"),
-    "linearizable gets of 1 client": loopRow("linearizable get, 1 client"),
-    "linearizable gets of 100 clients": loopRow("linearizable get, 100 clients"),
-  };
-  return Object.entries(loops).map(([name, row]) =>
-    warmedRow(`${links.roundTripMs} ms apart: ${name}`, settings, async (cluster: Cluster, seconds) => {
+  const names = ["put, 1 client", "put, 100 clients", "linearizable get, 1 client", "linearizable get, 100 clients"];
+  return names.map(loopRow).map((row) =>
+    warmedRow(`${links.roundTripMs} ms between members: ${row.name}`, settings, async (cluster: Cluster, seconds) => {
       const [measured, roundTripMs] = await links.roundTripDuring(() => measureRow(cluster, row, seconds));
       return [...rateAndLatency(measured), ["round trip", roundTripMs, "ms"], ["failures", measured.failures, ""]];
     }),
@@ -216,28 +211,28 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
       const { perSecond, residentBytes, diskBytes, restartSeconds } = await measureLoad({ ...server, secure }, count);
       return [
         ["throughput", perSecond, "/s"],
-        ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
-        ["disk of a member", diskBytes / MEBIBYTE, "MiB"],
-        ["restart", restartSeconds, "s"],
+        ["memory per member", residentBytes / MEBIBYTE, "MiB"],
+        ["disk space per member", diskBytes / MEBIBYTE, "MiB"],
+        ["restart time", restartSeconds, "s"],
       ];
     },
   });
   return [
-    { name: "start: a new member", measure: async (server) => [["ready after", await measureStart(server), "s"]] },
+    { name: "startup of an empty member", measure: async (server) => [["time", await measureStart(server), "s"]] },
     {
-      name: "cold: the first puts of 1 client",
+      name: "put, 1 client, just after startup",
       async measure(server) {
         await using cluster = await Cluster.start({ ...server, secure, size: 3 });
         return rateAndLatency(await measureRow(cluster, loopRow("put, 1 client"), seconds));
       },
     },
     {
-      name: "an idle member",
+      name: "idle cluster",
       async measure(server) {
         const { residentBytes, anonymousBytes } = await measureIdle({ ...server, secure }, seconds);
         return [
-          ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
-          ["of that, not mapped from files", anonymousBytes / MEBIBYTE, "MiB"],
+          ["memory per member", residentBytes / MEBIBYTE, "MiB"],
+          ["memory without mapped files", anonymousBytes / MEBIBYTE, "MiB"],
         ];
       },
     },
@@ -271,12 +266,12 @@ function rateAndLatency({
 function loopReadings(measured: Measured): Reading[] {
   return [
     ...rateAndLatency(measured),
-    ["members' CPU", measured.serverCpu, "us/op"],
-    ["load generator's CPU", measured.clientCpu, "us/op"],
+    ["server CPU", measured.serverCpu, "µs/op"],
+    ["load generator CPU", measured.clientCpu, "µs/op"],
     ["failures", measured.failures, ""],
   ];
 }
 
 function watchReadings(measured: WatchMeasured): Reading[] {
-  return [...rateAndLatency(measured), ["members' CPU", measured.serverCpu, "us/event"]];
+  return [...rateAndLatency(measured), ["server CPU", measured.serverCpu, "µs/event"]];
 }

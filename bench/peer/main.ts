@@ -11,16 +11,16 @@ const HELP = `Usage: npm run bench -- --peer etcd|nats|floor [--quick] [options]
 Compares a cluster of three with a peer's on this machine: the same client program, in turns, each with its defaults.
 
   --peer etcd       all rows; for another version put its programs first on the PATH
-  --peer nats       one Node program beside NATS KV; .ci/from-testing nats installs the server
-  --peer floor      a lone put beside its bare messages and syncs in Node
+  --peer nats       the client library, compared with NATS KV; .ci/from-testing nats installs the server
+  --peer floor      sequential puts, compared with a baseline that only sends and syncs the bytes
   --peer release    the members of the last release, with today's client on both sides
   --peer keelson    all rows on two equal sides, which shows the noise
   --quick           short rounds, 20,000 keys: a first impression in a few minutes
   --rounds N        rounds of every row (5; quick: 2); a load of more than 100,000 keys has one
   --seconds N       length of a round (5; quick: 2)
-  --keys N,N,...    how many keys to load (10000,100000,1000000; quick: 20000; 0: none)
-  --only WORD       only the rows whose name holds the word
-  --tls             clients and members of both sides all show certificates
+  --keys N,N,...    how many keys to load (10000,100000; quick: 20000; 0: none)
+  --only WORD       only the rows whose name contains the word
+  --tls             use mutual TLS for clients and members
   --json FILE       write everything as JSON, again after each row
   --markdown        print the table as Markdown
 
@@ -46,7 +46,7 @@ const { values } = parseArgs({
 const { quick, only, tls: secure } = values;
 const rounds = wholeNumber("rounds", values.rounds ?? (quick ? "2" : "5"));
 const seconds = positiveNumber("seconds", values.seconds ?? (quick ? "2" : "5"));
-const keys = (values.keys ?? (quick ? "20000" : "10000,100000,1000000"))
+const keys = (values.keys ?? (quick ? "20000" : "10000,100000"))
   .split(",")
   .map((text) => wholeNumber("keys", text))
   .filter((count) => count > 0);

@@ -32,7 +32,7 @@ export function compare(figure: Figure): Compared {
 
 export function tableOf(figures: readonly Compared[], peer: string): string {
   const table = new Table({
-    head: ["row", "figure", "keelson", peer, "times as good"],
+    head: ["workload", "metric", "keelson", peer, "ratio"],
     style: { head: [], border: [] },
   });
   let row = "";
@@ -55,7 +55,7 @@ export function markdownOf(figures: readonly Compared[], peer: string | undefine
     return `| ${row} | ${figure} | ${short(keelsonMedian)} ${unit} | ${short(peerMedian)} ${unit} | ${times(ratio)} |`;
   });
   if (peer === undefined) return lines.join("\n");
-  return [`| row | figure | keelson | ${peer} | times as good |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
+  return [`| workload | metric | keelson | ${peer} | ratio |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
 }
 
 /** Without failures on either side there is nothing to compare. */

@@ -39,7 +39,7 @@ export function useRows(seconds: number): Row<Cluster>[] {
       work: (client) => compact(client).then(() => large),
     },
     {
-      name: `watch through ${text(versions)} changes, per event`,
+      name: `watch that replays ${text(versions)} changes, per event`,
       fill: (client) => putMany(client, versions, (at) => `history/${at}`, VALUE),
       work: (client) => readHistory(client, versions),
     },
@@ -57,7 +57,7 @@ export function useRows(seconds: number): Row<Cluster>[] {
       work: (client) => readPages(client, listed),
     },
     {
-      name: `put beside ${text(watchers)} prefix watchers`,
+      name: `put with ${text(watchers)} unrelated prefix watchers`,
       prepare: (_, cluster) => watchPrefixes(cluster, watchers),
       work: (client) => repeat(100, during(seconds), (at) => client.put(`watched/${at % watchers}.`, VALUE)),
     },
@@ -74,7 +74,7 @@ export function useRows(seconds: number): Row<Cluster>[] {
 function rowOf({ name, fill, prepare, work }: Use): Row<Cluster> {
   const warm = new WeakSet<Cluster>();
   return {
-    name: `use: ${name}`,
+    name: `application: ${name}`,
     async measure(cluster) {
       const { endpoints } = await targetOf(cluster);
       await using client = new Client({ endpoints, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 });
@@ -90,7 +90,7 @@ function rowOf({ name, fill, prepare, work }: Use): Row<Cluster> {
       const { perSecond, cpuUs } = await round();
       return [
         ["throughput", perSecond, "/s"],
-        ["CPU of the members", cpuUs, "us"],
+        ["server CPU", cpuUs, "µs/op"],
       ];
     },
   };

@@ -1,10 +1,7 @@
 // The generated blocks of a page, and the results that they are written from.
 //
-// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It is rewritten once all parts that it needs have a result. Until then
-// it keeps its text, and the block `commit` says so. Before the first result, no block changes.
-//
-// The block `commit` names the release that was measured. If all parts are of one commit and machine, it names those
-// too. Otherwise each block names its own.
+// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until all parts that it needs
+// have a result. Every page also has the block `commands`, which lists each part's command, duration, commit and hardware.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -13,10 +10,20 @@ export interface Origin {
   /** The version of the release for which it was measured. */
   readonly release: string;
   readonly commit: string;
-  /** The Node version and, for a timed page, the processor. */
+  /** The hardware and the Node version. */
   readonly machine: string;
   /** The value of --seeds, if it was given. */
   readonly seeds?: number | undefined;
+  /** How long the part ran; for a resumed part, only since it was resumed. Absent while the part is unfinished. */
+  readonly minutes?: number;
+}
+
+/** The fields of a result that the table of commands shows. */
+export interface Run {
+  /** As a reader would type it in a clone. */
+  readonly command: string;
+  /** The other product that ran, with the version that it reported. */
+  readonly peer?: string;
 }
 
 type Origins = Partial<Record<string, Origin>>;
@@ -39,8 +46,6 @@ export interface Block<Results> {
 export interface Page<Results> {
   /** The page is docs/evidence/NAME.md, and `npm run NAME` writes it. */
   readonly name: string;
-  /** Whether its results depend on the speed of the machine. */
-  readonly isTimed: boolean;
   readonly blocks: readonly Block<Results>[];
 }
 
@@ -58,7 +63,7 @@ export function readMeasurement<Results>(root: string, page: Page<Results>): Mea
 export function outdatedFiles<Results>(root: string, page: Page<Results>): ReadonlyMap<string, string> {
   const measurement = readMeasurement(root, page);
   const { origins, results } = measurement;
-  const blocks = [commitBlock(page, measurement), ...page.blocks];
+  const blocks = [commandsBlock(page, measurement), ...page.blocks];
   const outdated = new Map<string, string>();
   for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/evidence/${page.name}.md`)) {
     const before = readFileSync(path.join(root, file), "utf8");
@@ -66,10 +71,9 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
     for (const { name, needs, write } of own) {
       const marked = new RegExp(`(<!-- begin: ${name} -->\n)(?:(?!<!-- begin).)*?(<!-- end -->)`, "s");
       if (!marked.test(text)) throw new Error(`${file} lacks the markers of the block ${name}`);
-      if (Object.keys(results).length === 0 || needs.some((part) => results[part] === undefined)) continue;
-      const paragraphs = [...write(results as Results)];
-      const isOriginStated = hasOneOrigin(origins) && file === `docs/evidence/${page.name}.md`;
-      if (needs.length > 0 && !isOriginStated) paragraphs.push(describeOrigins(origins, needs));
+      const isMeasured = Object.keys(results).length > 0 && needs.every((part) => results[part] !== undefined);
+      const paragraphs = isMeasured ? [...write(results as Results)] : ["Not measured yet."];
+      if (isMeasured && file === "README.md") paragraphs.push(describeOrigins(origins, needs));
       const body = paragraphs.join("\n\n");
       text = text.replace(marked, (_, begin, end) => `${begin}\n${body}\n\n${end}`);
     }
@@ -103,25 +107,23 @@ export function grouped(value: number | string): string {
   return Math.round(Number(value)).toLocaleString("en-US");
 }
 
-function commitBlock<Results>(
-  { name, blocks }: Page<Results>,
-  { origins, results }: Measurement<Results>,
-): Block<Results> {
+function commandsBlock<Results>({ name }: Page<Results>, { origins, results }: Measurement<Results>): Block<Results> {
   const write = (): readonly string[] => {
-    const measured = Object.keys(origins);
-    const origin = hasOneOrigin(origins)
-      ? describeOrigins(origins, measured)
-      : `These figures are of ${describeReleases(origins)}. They were measured at several commits before the release, which each table names.`;
-    const command = `[\`npm run ${name}\`](../internals/releasing.md#measure)`;
-    const source = `${origin} ${command} wrote the figures from [its results](${name}/results.json).`;
-    const missing = new Set(blocks.flatMap(({ needs }) => needs).filter((part) => results[part] === undefined));
-    if (missing.size === 0) return [source];
+    const parts = Object.keys(origins);
+    const minutesOf = (part: string): number => originOf(origins, part).minutes ?? 0;
+    const rows = Object.entries(results as Record<string, Run>).map(([part, { command, peer = "" }]) => [
+      part,
+      `\`${command}\``,
+      peer,
+      minutesOf(part).toFixed(1),
+    ]);
+    const total = parts.reduce((sum, part) => sum + minutesOf(part), 0);
     return [
-      source,
-      `Not measured yet: ${[...missing].join(", ")}. Sections that need these parts show an earlier run.`,
+      `${describeOrigins(origins, parts)} The raw data is in [results.json](${name}/results.json).`,
+      markdownTable(["part", "command", "compared with", "minutes"], [...rows, ["total", "", "", total.toFixed(1)]]),
     ];
   };
-  return { name: "commit", needs: [], write };
+  return { name: "commands", needs: [], write };
 }
 
 /** Where the results of these parts come from, in a sentence for each release. It names parts whose origins differ. */
@@ -137,10 +139,6 @@ function describeOrigins(origins: Origins, parts: readonly string[]): string {
     return `Measured for release ${release} ${clauses.join("; ")}.`;
   });
   return sentences.join(" ");
-}
-
-function hasOneOrigin(origins: Origins): boolean {
-  return new Set(Object.keys(origins).map((part) => describeOrigins(origins, [part]))).size === 1;
 }
 
 function originOf(origins: Origins, part: string): Origin {

@@ -2,15 +2,14 @@
 import path from "node:path";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { unwanted } from "../../src/lab/simulator/index.ts";
+import type { Run } from "./blocks.ts";
 import { type Part, runCommand } from "./part.ts";
 
 /** The report of a shard has about 10 kB, whatever the number of its seeds. */
 const SEEDS_PER_SHARD = 10_000;
 const SEEDS_OF_TRIAL = 6;
 
-export interface Campaign extends Pick<CampaignReport, "totals" | "figures" | "wallMs"> {
-  /** The flags that repeat it in one run. */
-  readonly flags: string;
+export interface Campaign extends Run, Pick<CampaignReport, "totals" | "figures" | "wallMs"> {
   /** Situations that no seed reached, and runs that had no verdict. */
   readonly gaps: readonly string[];
 }
@@ -41,7 +40,7 @@ export function campaignPart(
       }
       const { stdout } = await runCommand("bin/keelson merge --json", { extraWords: [unfinished], verdict: /^\{/ });
       const { totals, figures, wallMs }: CampaignReport = JSON.parse(stdout);
-      return { flags, gaps: findGaps(totals), totals, figures, wallMs };
+      return { command: `bin/keelson simulate ${flags}`, gaps: findGaps(totals), totals, figures, wallMs };
     },
   };
 }

@@ -15,8 +15,9 @@ import { isRefusal, type PartName, type Parts, Refusal } from "./part.ts";
 
 const OPTIONS = `  PART          measure only these parts, in this order; the others keep their figures
   --minutes N   stop after about N minutes; the same command continues
-  --seeds N     seeds of each campaign (default: the part's own number)
-  --jobs N      workers of campaigns and of hunts for planted bugs (default: all cores)
+  --seeds N     seeds of each simulation part (default: the part's own number)
+  --jobs N      worker processes of the simulator (default: all cores)
+  --etcd DIR    the directory of etcd and etcdctl (default: ${ETCD_35}, then the PATH)
   --commit REV  the commit to measure (default: that of the unfinished parts, or HEAD)
   --restart     measure from the beginning, even what the release has measured already
   --status      measure nothing; show the measured release, or the unfinished parts
@@ -52,6 +53,7 @@ function parseFlags() {
         minutes: { type: "string" },
         seeds: { type: "string" },
         jobs: { type: "string" },
+        etcd: { type: "string" },
         commit: { type: "string" },
         trial: { type: "string" },
         restart: { type: "boolean" },
@@ -69,8 +71,13 @@ function parseFlags() {
     if (trial !== undefined && values.commit !== undefined) throw new Error("--trial and --commit exclude each other");
     if (trial !== undefined && path.resolve(trial) === ROOT)
       throw new Error("--trial needs a directory other than the clone");
+    for (const program of ["etcd", "etcdctl"]) {
+      if (values.etcd !== undefined && !existsSync(path.join(values.etcd, program)))
+        throw new Error(`--etcd ${values.etcd}: the directory does not contain ${program}`);
+    }
     return {
       ...values,
+      etcd: path.resolve(values.etcd ?? ETCD_35),
       minutes: parseMinutes(values.minutes),
       seeds: parseCount("--seeds", values.seeds),
       jobs: parseCount("--jobs", values.jobs),
@@ -88,7 +95,7 @@ function printHelp<Results>(page: Page<Results>, parts: Parts<Results>): void {
   console.log(`${OPTIONS}\n\nParts, with an estimate of their minutes on two cores:`);
   for (const name of partNames(parts)) {
     const { minutes, canPause } = parts[name];
-    console.log(`  ${name.padEnd(15)}${String(minutes).padStart(4)}${canPause ? "  can pause" : ""}`);
+    console.log(`  ${name.padEnd(19)}${String(minutes).padStart(4)}${canPause ? "  can pause" : ""}`);
   }
 }
 
@@ -109,6 +116,7 @@ async function measure<Results>(selection: Selection<Results>, flags: Flags): Pr
   const interrupted = abortOnSignals();
   using checkout = isTrial ? undefined : checkOut(ROOT, commit);
   const codeRoot = checkout?.root ?? ROOT;
+  process.env["PATH"] = [path.dirname(process.execPath), flags.etcd, process.env["PATH"]].join(path.delimiter);
   const parts = await loadParts(codeRoot, page);
   const release: string = JSON.parse(readFileSync(path.join(codeRoot, "package.json"), "utf8")).version;
   const code = isTrial ? "the working tree" : `commit ${commit.slice(0, 7)}`;
@@ -130,12 +138,11 @@ async function measure<Results>(selection: Selection<Results>, flags: Flags): Pr
   else if (!hasPassed) process.exitCode = 1;
 }
 
-/** Sets up a checkout and imports its own parts, so that they run its programs and plant its bugs. */
+/** Sets up a checkout and imports its own parts, so that they run its programs. */
 async function loadParts<Results>(root: string, page: Page<Results>): Promise<Parts<Results>> {
   const directory = path.join(root, "scripts", "evidence");
   if (!existsSync(path.join(directory, "measure.ts")))
     throw new Refusal("that commit is too old for this command: check it out, and run its own command");
-  process.env["PATH"] = [path.dirname(process.execPath), ETCD_35, process.env["PATH"]].join(path.delimiter);
   execFileSync(process.execPath, ["scripts/setup.mjs"], { cwd: root, stdio: "inherit" });
   const module = await import(pathToFileURL(path.join(directory, `${page.name}-parts.ts`)).href);
   return module[`${page.name.toUpperCase()}_PARTS`];
@@ -150,7 +157,7 @@ function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): P
   };
   const chosen = named.length === 0 ? all : named.map(findPart);
   if (seeds !== undefined && !chosen.some((name) => parts[name].takesSeeds))
-    throw new Refusal("--seeds is for campaigns, and none of these parts is one");
+    throw new Refusal("--seeds applies only to simulation parts, and none is selected");
   return chosen;
 }
 

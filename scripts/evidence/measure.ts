@@ -8,7 +8,7 @@ import path from "node:path";
 import { stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
 import { describeReleases, type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
-import { isRefusal, type Part, type PartName, type Parts, Refusal, type Sitting } from "./part.ts";
+import { isRefusal, type PartName, type Parts, Refusal, type Sitting } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -78,10 +78,13 @@ export async function measureParts<Results>(plan: SittingPlan<Results>): Promise
     console.error(`${name}:`);
     try {
       const unfinished = path.join(unfinishedDirectory(plan, name), "progress");
-      const result = await measurePart(part, { scale, timeUp, unfinished, seeds: plan.seeds, jobs: plan.jobs });
+      const beganMs = performance.now();
+      const result = await part.measure({ scale, timeUp, unfinished, seeds: plan.seeds, jobs: plan.jobs });
+      const minutes = (performance.now() - beganMs) / MINUTE_MS;
+      console.error(`  ${result === undefined ? "paused" : "done"} after ${minutes.toFixed(1)} min`);
       // Ctrl-C also reaches the part's program, which may then print a verdict on half a run.
       if (result === undefined || plan.interrupted.aborted) continue;
-      saveResult(plan, name, result, origin);
+      saveResult(plan, name, result, { ...origin, minutes });
       due.delete(name);
     } catch (error) {
       // The sitting continues, because it may run unattended for hours.
@@ -104,17 +107,9 @@ function dueParts<Results>(plan: SittingPlan<Results>): Map<PartName<Results>, O
     const seeds = plan.parts[name].takesSeeds ? plan.seeds : undefined;
     const hasResult = origins[name]?.release === release && (seeds === undefined || seeds === origins[name].seeds);
     if (hasResult && !plan.restart && unfinishedOrigin(plan, name) === undefined) continue;
-    due.set(name, { release, commit, machine: describeMachine(page), seeds });
+    due.set(name, { release, commit, machine: describeMachine(), seeds });
   }
   return due;
-}
-
-async function measurePart<Result>(part: Part<Result>, sitting: Sitting): Promise<Result | undefined> {
-  const beganMs = performance.now();
-  const result = await part.measure(sitting);
-  const minutes = ((performance.now() - beganMs) / MINUTE_MS).toFixed(1);
-  console.error(`  ${result === undefined ? "paused" : "done"} after ${minutes} min`);
-  return result;
 }
 
 function unfinishedDirectory<Results>({ pagesRoot, page }: Selection<Results>, name: string): string {
@@ -162,7 +157,8 @@ function failedParts<Results>({ pagesRoot, page, parts, names }: SittingPlan<Res
   });
 }
 
-function describeMachine({ isTimed }: { readonly isTimed: boolean }): string {
-  const node = `Node ${process.versions.node}`;
-  return isTimed ? `${os.availableParallelism()} cores of ${os.cpus()[0]?.model.trim()} with ${node}` : node;
+function describeMachine(): string {
+  const processor = `${os.availableParallelism()} cores of ${os.cpus()[0]?.model.trim()}`;
+  const memory = `${Math.round(os.totalmem() / 2 ** 30)} GiB of memory`;
+  return `${processor} with ${memory}, ${os.type()} and Node ${process.versions.node}`;
 }

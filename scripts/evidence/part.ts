@@ -1,6 +1,7 @@
 // A part of a page's measurement, and the programs that parts run.
 import { ROOT } from "../../test/support/repository.ts";
 import { RunningProgram } from "../../test/support/run-program.ts";
+import type { Run } from "./blocks.ts";
 
 const OUTPUT_SHOWN_CHARS = 2000;
 
@@ -45,9 +46,7 @@ export function isRefusal(error: unknown): error is Refusal {
   return error instanceof Error && error.name === "Refusal";
 }
 
-export interface Printed {
-  /** As a reader would type it in a clone. */
-  readonly command: string;
+export interface Printed extends Run {
   readonly stdout: string;
   /** Exit status 1. */
   readonly hasFailed: boolean;

@@ -4,75 +4,124 @@ import { type Compared, short } from "../../bench/peer/report.ts";
 import { median } from "../../src/base/index.ts";
 import type { ConfigSummary } from "../../src/course/report/index.ts";
 import { type Block, grouped, markdownTable, type Page } from "./blocks.ts";
-import type { Compare, PerformanceResults, Tabulated } from "./performance-parts.ts";
-import { isEven, ratioChart, ratioText } from "./ratios.ts";
+import { AVAILABILITY_COSTS, largeStoreCells, whereEtcdIsAhead } from "./etcd-ahead.ts";
+import type { Compare, PerformanceResults } from "./performance-parts.ts";
+import { cellOf, formatNotes, formatTable, numberIn, type Tabulated } from "./printed-table.ts";
+import { isEven, metricOf, ratioChart, ratioText } from "./ratios.ts";
 
-/** The label of each, with its row and figure if they aren't the label and the throughput. */
+type TabulatedPart = {
+  [Name in keyof PerformanceResults]: PerformanceResults[Name] extends Tabulated ? Name : never;
+}[keyof PerformanceResults];
+
+/** A label, with the row and the figure if they aren't the label and the throughput. */
 type Choice = readonly [label: string, row?: string, figure?: string];
 
+const FAILOVER = ["kill -9 of the leader", "failover time"] as const;
 const COSTS: readonly Choice[] = [
-  ["time of a command that reads a key", "start: a command that reads a key", "time"],
-  ["memory of an idle member", "an idle member", "memory of a member"],
+  ["failover time after the leader's process is killed", ...FAILOVER],
+  ["run time of a CLI get command", "CLI get command", "time"],
+  ["memory of an idle member", "idle cluster", "memory per member"],
 ];
-const README_ROWS: readonly Choice[] = [
+const SUMMARY_ROWS: readonly Choice[] = [
   ["put, 1 client"],
+  ["put, 1 client, 1 ms round trip between members", "1 ms between members: put, 1 client"],
+  ["put, 1 client, just after startup"],
   ["put, 100 clients"],
+  ["put of 100 KB, 4 clients", "application: put of 100 KB"],
   ["linearizable get, 100 clients"],
-  ["watch, 100 watchers of a key"],
-  ["put, 1 client, in the first seconds of a cluster", "cold: the first puts of 1 client"],
   ...COSTS,
 ];
-const CHART = "docs/evidence/performance/ratios.svg";
+const LARGE_STORE_ROWS = [
+  { label: "peak memory while loading", step: "load", column: "peak memory, MiB", unit: "MiB" },
+  { label: "restarting a member with", step: "restart", column: "seconds", unit: "s" },
+  { label: "adding a member with", step: "add a member", column: "seconds", unit: "s" },
+];
+const RATE_COLUMNS = ["workload", "Keelson, ops/s", "etcd, ops/s", "ratio", "p50, ms", "p99, ms"];
+const SUMMARY_PARTS = ["etcd", "large-store", "redlock"] as const;
+const AVAILABILITY_PARTS = ["availability", "availability-etcd"] as const;
 /** The rows whose throughput the chart shows. */
-const CHARTED = /^(use|cold|20 ms apart):|^(put|linearizable get|txn|watch).* (1|100) (client|watchers)/;
-const OUTAGE = "kill -9 of the leader";
-/** Figures of the measurement itself, and not of a product. */
-const INCIDENTAL = ["load generator's CPU", "round trip", "failures"];
+const CHARTED = /^(application|1 ms between members):|^(put|linearizable get|txn|watch).* (1|100) (client|watchers)/;
 
 export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
   name: "performance",
-  isTimed: true,
   blocks: [
-    { name: "chart", file: CHART, needs: ["etcd"], write: chart },
-    { name: "etcd", needs: ["etcd", "etcd-tls"], write: loads },
-    { name: "floor", needs: ["floor"], write: ({ floor }) => [introduce(floor), sideBySide(floor, /./)] },
+    { name: "summary", needs: SUMMARY_PARTS, write: (results) => summary(results, "") },
+    {
+      name: "etcd",
+      file: "README.md",
+      needs: SUMMARY_PARTS,
+      write: (results) => summary(results, "docs/evidence/performance.md"),
+    },
+    { name: "chart", file: "docs/evidence/performance/ratios.svg", needs: ["etcd"], write: chart },
+    { name: "etcd", needs: ["etcd"], write: ({ etcd }) => [loads(etcd), ...describeFailures(etcd)] },
+    { name: "tls", needs: ["etcd-tls"], write: withTls },
     { name: "delays", needs: ["etcd"], write: delays },
-    { name: "program", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^one Node program: /, "etcd3")] },
-    { name: "use", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^use: /)] },
-    { name: "start", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^(start|cold): /)] },
-    { name: "outage", needs: ["etcd", "etcd-tls"], write: outage },
-    { name: "memory", needs: ["etcd"], write: memory },
-    { name: "behind", needs: ["etcd"], write: behind },
-    { name: "nats", needs: ["nats"], write: ({ nats }) => [introduce(nats), sideBySide(nats, /^one Node program: /)] },
+    { name: "library", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^client library: /, "etcd3")] },
+    { name: "application", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^application: /)] },
+    { name: "startup", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^CLI |startup/)] },
+    { name: "small-store", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^idle | keys loaded$/)] },
+    printedWithNotes("large-store", "The write load while the member was added:"),
+    { name: "failover", needs: ["etcd"], write: failover },
+    printedWithNotes("network", "The run reported these problems:"),
+    { name: "availability", needs: AVAILABILITY_PARTS, write: availability },
+    {
+      name: "behind",
+      needs: ["etcd", "etcd-tls", "large-store", "network", ...AVAILABILITY_PARTS],
+      write: whereEtcdIsAhead,
+    },
+    { name: "baseline", needs: ["baseline"], write: ({ baseline }) => [sideBySide(baseline, /./)] },
+    { name: "nats", needs: ["nats"], write: ({ nats }) => [sideBySide(nats, /./)] },
     {
       name: "redlock",
       needs: ["redlock"],
-      write: ({ redlock }) => [
-        `\`${redlock.command}\`, with Redis ${redlock.redis}:`,
-        markdownTable(redlock.head, redlock.rows),
-      ],
+      write: ({ redlock }) => [markdownTable(redlock.head.with(0, "metric"), redlock.rows)],
     },
     printed("embedded", ["open", "stop"]),
     printed("calls"),
-    printed("logins"),
-    printed("million"),
-    printed("quota"),
-    printed("deletion", ["seconds", "elections", "longest turn of each member, ms of CPU"]),
+    printed("sessions"),
+    printed("deletion"),
     printed("expiry"),
-    printed("bystanders"),
-    printed("simulator", ["operations", "x real time", "x by CPU time"]),
-    printed("testing"),
+    printed("unrelated"),
+    printed("simulator", ["operations", "simulated seconds per second"]),
+    printed("testing", ["simulated seconds per seed", "seeds per second"]),
     printed("checker", ["verdict", "operations", "steps", "median ms"]),
     { name: "course", needs: ["course"], write: course },
-    { name: "etcd", file: "README.md", needs: ["etcd", "etcd-tls", "redlock"], write: readme },
   ],
 };
+
+/** `page` is the path of the performance page, relative to the file that shows the summary. */
+function summary({ etcd, "large-store": store, redlock }: PerformanceResults, page: string): string[] {
+  const rows = chosen(etcd, SUMMARY_ROWS).map(([label, figure]) => {
+    const unit = figure.unit === "/s" ? "ops/s" : figure.unit;
+    const values = [figure.keelsonMedian, figure.peerMedian].map((value) => `${short(value)} ${unit}`);
+    return [label, ...values, winner(isEven(figure) ? 1 : figure.ratio)];
+  });
+  const keys = grouped(numberIn(store.command.split("--keys ")[1]));
+  for (const { label, step, column, unit } of LARGE_STORE_ROWS) {
+    const [own, peer] = largeStoreCells(store, step, column);
+    rows.push([`${label} ${keys} keys`, `${own} ${unit}`, `${peer} ${unit}`, winner(numberIn(peer) / numberIn(own))]);
+  }
+  const peers = [...new Set([etcd.peer, store.peer])].join(" and ");
+  const [, locks, unsynced, synced] =
+    redlock.rows.find(([name]) => name === "locks per second, 1 caller") ?? assert.fail("no lock rate for 1 caller");
+  return [
+    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round.`,
+    markdownTable(["benchmark", "Keelson", "etcd", "better"], rows),
+    `If the leader's whole machine fails, both systems wait for an election timeout (1 s by default) before they fail over. See [the method](${page}#compared-with-etcd) and the full list of results [where etcd is ahead](${page}#where-etcd-is-ahead).`,
+    `One caller acquires and releases ${locks} distributed locks per second with Keelson. [With redlock on ${redlock.peer}](${page}#compared-with-redlock), the rate is ${synced} per second if Redis syncs every write, and ${unsynced} if it does not.`,
+  ];
+}
+
+function winner(ratio: number): string {
+  if (ratio === 1) return "even";
+  return ratio > 1 ? "Keelson" : "etcd";
+}
 
 function chart({ etcd }: PerformanceResults): string[] {
   const rates = etcd.figures.filter(({ row, figure }) => figure === "throughput" && CHARTED.test(row));
   const labelled = [
-    ...rates.map((one) => [one.row.replace("use: ", ""), one] as const),
-    ...chosen(etcd, [...COSTS, ["time of a restart with 10,000 keys", "10,000 keys loaded", "restart"]]),
+    ...rates.map((one) => [one.row.replace("application: ", ""), one] as const),
+    ...chosen(etcd, COSTS),
   ];
   return [ratioChart(labelled.toSorted(([, one], [, other]) => other.ratio - one.ratio))];
 }
@@ -81,38 +130,29 @@ function chosen(run: Compare, choices: readonly Choice[]): (readonly [string, Co
   return choices.map(([label, row = label, figure = "throughput"]) => [label, findFigure(run, row, figure)]);
 }
 
-function redlockLead({ redlock }: PerformanceResults): string {
-  const numberOf = (cell = ""): number => Number(cell.replaceAll(",", ""));
-  const rates = redlock.rows.filter(([name]) => name?.startsWith("locks per second"));
-  return span(
-    rates.map((row) => numberOf(row.at(-1)) / numberOf(row[1])),
-    (ratio) => ratio.toFixed(0),
-  );
+function loads(run: Compare): string {
+  const names = rowsWith(run, "server CPU").filter((row) => !row.startsWith("application: "));
+  const rows = names.map((row) => [
+    row,
+    ...medians(findFigure(run, row, "throughput")),
+    ...["p50", "p99", "server CPU"].map((figure) => both(findFigure(run, row, figure))),
+  ]);
+  return markdownTable([...RATE_COLUMNS, "server CPU, µs/op"], rows);
 }
 
-function loads({ etcd, "etcd-tls": tls }: PerformanceResults): string[] {
-  const rows = rowsWith(etcd, "members' CPU").map((row) => {
-    const rate = findFigure(etcd, row, "throughput");
-    const costs = ["p50", "p99", "members' CPU"].map((figure) => both(findFigure(etcd, row, figure)));
-    return [row, ...medians(rate), ...costs, ratioText(findFigure(tls, row, "throughput"))];
-  });
-  const head = ["row", "keelson /s", "etcd /s", "ratio", "p50 ms", "p99 ms", "members' CPU, us each", "ratio with TLS"];
-  return [
-    `${introduce(etcd)} The last column is from \`${tls.command}\`, in which all clients and members show certificates.`,
-    markdownTable(head, rows),
-    ...describeFailures(etcd, ""),
-    ...describeFailures(tls, " with TLS"),
-  ];
+function withTls({ "etcd-tls": tls }: PerformanceResults): string[] {
+  const rows = rowsWith(tls, "throughput").map((row) => [row, ...medians(findFigure(tls, row, "throughput"))]);
+  return [markdownTable(RATE_COLUMNS.slice(0, 4), rows), ...describeFailures(tls)];
 }
 
 /** A rate counts only the calls that succeeded, so the others must be stated. */
-function describeFailures({ figures }: Compare, circumstance: string): string[] {
+function describeFailures({ figures }: Compare): string[] {
   const sum = (values: readonly number[]): string => grouped(values.reduce((total, value) => total + value, 0));
   const failed = figures.filter(
     ({ figure, keelson, peer }) => figure === "failures" && [...keelson, ...peer].some(Boolean),
   );
   const listed = failed.map(({ row, keelson, peer }) => `${row}: ${sum(keelson)} / ${sum(peer)}`);
-  return failed.length === 0 ? [] : [`Failed calls${circumstance}, in all rounds: ${listed.join("; ")}.`];
+  return failed.length === 0 ? [] : [`Failed calls in all rounds: ${listed.join("; ")}.`];
 }
 
 function delays({ etcd }: PerformanceResults): string[] {
@@ -121,50 +161,41 @@ function delays({ etcd }: PerformanceResults): string[] {
     ...medians(findFigure(etcd, row, "throughput")),
     ...["p50", "p99", "round trip"].map((figure) => both(findFigure(etcd, row, figure))),
   ]);
-  return [
-    markdownTable(["row", "keelson /s", "etcd /s", "ratio", "p50 ms", "p99 ms", "measured round trip, ms"], rows),
-  ];
+  return [markdownTable([...RATE_COLUMNS, "measured round trip, ms"], rows)];
 }
 
-function outage(results: PerformanceResults): string[] {
-  const rows = Object.entries(outageSeconds(results)).map(([product, times]) => [
+function failover({ etcd }: PerformanceResults): string[] {
+  const { keelson, peer } = findFigure(etcd, ...FAILOVER);
+  const rows = Object.entries({ Keelson: keelson, etcd: peer }).map(([product, times]) => [
     product,
     `${times.length}`,
     ...[Math.min(...times), requireMedian(times), Math.max(...times)].map(short),
   ]);
-  return [markdownTable(["product", "kills", "minimum", "median", "maximum"], rows)];
+  return [markdownTable(["product", "kills", "minimum, s", "median, s", "maximum, s"], rows)];
 }
 
-function memory({ etcd }: PerformanceResults): string[] {
-  const rows = rowsWith(etcd, "restart").map((row) => [
-    row.replace(" keys loaded", ""),
-    `${findFigure(etcd, row, "restart").keelson.length}`,
-    ...["throughput", "memory of a member", "disk of a member", "restart"].map((figure) =>
-      both(findFigure(etcd, row, figure)),
-    ),
-  ]);
+function availability({ availability: keelson, "availability-etcd": etcd }: PerformanceResults): string[] {
+  const columns = [...AVAILABILITY_COSTS, "result"];
+  const rows = keelson.rows.map((row) => {
+    const name = cellOf(keelson, row, "case");
+    const other = etcd.rows.find(([each]) => each === name);
+    const pair = (column: string): string =>
+      `${cellOf(keelson, row, column)} / ${other ? cellOf(etcd, other, column) : "-"}`;
+    return [name, ...columns.map(pair)];
+  });
+  const passed = (table: Tabulated): string =>
+    `${table.rows.filter((row) => cellOf(table, row, "result") === "passed").length} of ${table.rows.length}`;
+  const problems = ({ notes }: Tabulated) =>
+    notes.filter((line) => !/expected with both products|: not run, /.test(line));
   return [
-    markdownTable(["keys loaded", "rounds", "puts/s", "memory of a member, MiB", "disk, MiB", "restart, s"], rows),
-    sideBySide(etcd, /^an idle member$/),
+    `Keelson passed ${passed(keelson)} cases, and ${etcd.peer} passed ${passed(etcd)}.`,
+    markdownTable(["case", ...columns], rows),
+    ...formatNotes("Keelson's cases failed for these reasons:", problems(keelson)),
+    ...formatNotes("etcd's cases failed for these reasons:", problems(etcd)),
   ];
 }
 
-function behind({ etcd }: PerformanceResults): string[] {
-  const worse = etcd.figures.filter(
-    (one) => !INCIDENTAL.includes(one.figure) && one.ratio !== null && one.ratio < 0.995 && !isEven(one),
-  );
-  const rows = [...Map.groupBy(worse, ({ row }) => row)].map(([row, own]) => [
-    row,
-    own.map(({ figure, ratio }) => `${figure}: ${ratio.toFixed(2)}`).join("; "),
-  ]);
-  return [
-    rows.length === 0
-      ? "Without TLS, no ratio is below 1."
-      : markdownTable(["row", "ratios below 1 in every round, without TLS"], rows),
-  ];
-}
-
-function course({ course: { command, summary } }: PerformanceResults): string[] {
+function course({ course: { summary } }: PerformanceResults): string[] {
   const rows = [...Map.groupBy(summary, ({ config }) => config.replace(/-\d+$/, ""))].map(([family, configs]) => {
     const metric = (name: string) => configs.flatMap(({ metrics }) => metrics.filter((one) => one.metric === name));
     const sum = (of: (config: ConfigSummary) => number): number => configs.reduce((total, one) => total + of(one), 0);
@@ -190,61 +221,33 @@ function course({ course: { command, summary } }: PerformanceResults): string[] 
   const head = [
     "configs",
     "runs passed",
-    "messages, mean",
-    "configs always with the bonus for messages",
-    "failures, mean",
-    "median ms",
-    "worst tiers for latency",
+    "messages",
+    "configs that earn the message bonus",
+    "failed requests",
+    "median latency, ms",
+    "latency credit",
   ];
-  return [`\`${command}\`:`, markdownTable(head, rows)];
+  return [markdownTable(head, rows)];
 }
 
-function readme(results: PerformanceResults): string[] {
-  const { etcd } = results;
-  const { keelson, etcd: peer } = outageSeconds(results);
-  return [
-    `Three members of Keelson and three of ${etcd.peer} ran on the same machine, and synced every write. Above 1, Keelson is better. "Even" means that the rounds fell on both sides of 1 ([method and all rows](docs/evidence/performance.md#beside-etcd)).`,
-    markdownTable(
-      ["workload", "times as good as etcd"],
-      chosen(etcd, README_ROWS).map(([label, figure]) => [label, ratioText(figure)]),
-    ),
-    `After \`kill -9\` of the leader, writes continue after ${short(requireMedian(keelson))} s, with etcd after [${short(requireMedian(peer))} s](docs/evidence/performance.md#outage-after-a-crash) (medians of ${keelson.length} kills). A lost machine costs both an election timeout. See also [where etcd is ahead](docs/evidence/performance.md#where-etcd-is-ahead).`,
-    `Redis is faster at locks. With a sync per write, redlock takes [${redlockLead(results)} times as many](docs/evidence/performance.md#beside-redlock) per second.`,
-  ];
+function printed(part: TabulatedPart, columns?: string[]): Block<PerformanceResults> {
+  return { name: part, needs: [part], write: (results) => [formatTable(results[part], columns)] };
 }
 
-/** The table that a part printed: its first column and the named ones, by default all. */
-function printed(
-  part: {
-    [Name in keyof PerformanceResults]: PerformanceResults[Name] extends Tabulated ? Name : never;
-  }[keyof PerformanceResults],
-  columns?: readonly string[],
-): Block<PerformanceResults> {
-  const write = ({ command, head, rows }: Tabulated): string[] => {
-    const places = [0, ...(columns ?? head.slice(1)).map((column) => head.indexOf(column))];
-    assert.ok(!places.includes(-1), `the table of ${part} lacks one of the columns ${columns}`);
-    const cellsOf = (row: readonly string[]): string[] =>
-      places.map((place) => (row[place] || "row").replace(/^\d+$/, grouped));
-    return [`\`${command}\`:`, markdownTable(cellsOf(head), rows.map(cellsOf))];
+function printedWithNotes(part: TabulatedPart, introduction: string): Block<PerformanceResults> {
+  return {
+    name: part,
+    needs: [part],
+    write: (results) => [formatTable(results[part]), ...formatNotes(introduction, results[part].notes)],
   };
-  return { name: part, needs: [part], write: (results) => write(results[part]) };
-}
-
-function introduce({ command, peer }: Compare): string {
-  return `Measured with \`${command}\`, beside ${peer}.`;
 }
 
 /** One line for each figure of the rows that match. A prefix that ends with a colon is left out. */
 function sideBySide({ peer, figures }: Compare, rows: RegExp, peerName = peer): string {
   const lines = figures
     .filter(({ row }) => rows.test(row))
-    .map((one) => [one.row.replace(/^.*: /, ""), `${one.figure}, ${one.unit}`, ...medians(one)]);
-  return markdownTable(["row", "figure", "keelson", peerName, "ratio"], lines);
-}
-
-function outageSeconds({ etcd, "etcd-tls": tls }: PerformanceResults): Record<"keelson" | "etcd", number[]> {
-  const runs = [etcd, tls].map((run) => findFigure(run, OUTAGE, "no write for"));
-  return { keelson: runs.flatMap(({ keelson }) => keelson), etcd: runs.flatMap(({ peer }) => peer) };
+    .map((one) => [one.row.replace(/^.*: /, ""), metricOf(one), ...medians(one)]);
+  return markdownTable(["workload", "metric", "Keelson", peerName, "ratio"], lines);
 }
 
 function rowsWith({ figures }: Compare, name: string): string[] {

@@ -4,89 +4,116 @@ import path from "node:path";
 import { redisVersion } from "../../bench/locks/servers.ts";
 import type { Compared } from "../../bench/peer/report.ts";
 import type { JsonReport } from "../../src/course/report/index.ts";
+import { etcdVersion } from "../../test/support/system-programs.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { type CommandOptions, type Part, type Parts, programPart, Refusal, runCommand } from "./part.ts";
+import type { Run } from "./blocks.ts";
+import { type Part, type Parts, type Program, programPart, runCommand } from "./part.ts";
+import { type Tabulated, tableFrom } from "./printed-table.ts";
 
 /** A run of `npm run bench`. */
-export interface Compare {
-  readonly command: string;
-  readonly peer: string;
+export interface Compare extends Required<Run> {
   readonly figures: readonly Compared[];
-}
-
-/** The table that a benchmark printed. */
-export interface Tabulated {
-  readonly command: string;
-  readonly head: readonly string[];
-  readonly rows: readonly (readonly string[])[];
 }
 
 export interface PerformanceResults {
   readonly etcd: Compare;
   readonly "etcd-tls": Compare;
-  readonly floor: Compare;
+  readonly "large-store": Tabulated;
+  readonly network: Tabulated;
+  readonly availability: Tabulated;
+  readonly "availability-etcd": Tabulated;
+  readonly baseline: Compare;
   readonly nats: Compare;
-  readonly redlock: Tabulated & { readonly redis: string };
+  readonly redlock: Tabulated;
   readonly embedded: Tabulated;
   readonly calls: Tabulated;
-  readonly logins: Tabulated;
-  readonly million: Tabulated;
-  readonly quota: Tabulated;
+  readonly sessions: Tabulated;
   readonly deletion: Tabulated;
   readonly expiry: Tabulated;
-  readonly bystanders: Tabulated;
+  readonly unrelated: Tabulated;
   readonly simulator: Tabulated;
   readonly testing: Tabulated;
   readonly checker: Tabulated;
   readonly course: { readonly command: string; readonly summary: JsonReport["summary"] };
 }
 
+/** A part whose command prints one table. */
+interface Benchmark extends Omit<Program<Tabulated>, "run"> {
+  readonly peer?: () => string;
+  /** See CommandOptions. */
+  readonly verdict?: RegExp;
+  /** Whether the command loads the built package instead of the sources. */
+  readonly needsBundle?: true;
+}
+
+const etcd = (): string => `etcd ${etcdVersion()}`;
+const redis = (): string => `Redis ${redisVersion()}`;
+
+const AVAILABILITY = { size: { real: "", tiny: "--small --only SIGTERM" }, verdict: /^\| case /m, peer: etcd };
+const DELETION = { minutes: 1, size: { real: "--keys 200000", tiny: "--keys 500" }, verdict: /^done$/m };
+
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
-  etcd: comparison(25, "--peer etcd", { trialFlags: "--keys 1000" }),
-  "etcd-tls": comparison(15, "--peer etcd --tls --keys 0"),
-  floor: comparison(1, "--peer floor"),
-  nats: comparison(2, "--peer nats"),
-  redlock: programPart({
+  etcd: comparison(13, "--peer etcd", { trialFlags: "--keys 1000" }),
+  "etcd-tls": comparison(3, "--peer etcd --tls --only put,"),
+  "large-store": benchmark({
+    minutes: 4,
+    command: "node bench/full-store.ts",
+    size: { real: "--keys 1000000", tiny: "--keys 1000" },
+    verdict: /^etcd: the new member caught up/m,
+    peer: etcd,
+  }),
+  network: benchmark({
     minutes: 5,
-    command: "npm run bench:locks",
-    size: { real: "", tiny: "-- --rounds 1 --only pause" },
-    run: async (command) => ({ ...(await tableFrom(command)), redis: redisVersion() }),
+    command: "npm run torture -- --compare --rounds 1",
+    size: { real: "", tiny: "--only partitioned" },
+    verdict: /^\| fault /m,
+    peer: etcd,
   }),
-  embedded: embedded(1, "bench/embedded.ts", { real: "11", tiny: "1" }),
-  calls: embedded(2, "bench/embedded-calls/main.ts", { real: "--calls 1000", tiny: "--calls 8" }),
-  logins: embedded(4, "bench/login-store.ts", { real: "100000", tiny: "100" }),
-  million: fullStore(6, "--keys 1000000 --sides keelson,etcd"),
-  quota: fullStore(20, "--sides keelson"),
-  deletion: largeDeletion("node bench/large-deletion.ts"),
-  expiry: largeDeletion("node bench/large-deletion.ts --only ttl"),
-  bystanders: programPart({
-    minutes: 2,
-    command: "node bench/bystanders.ts",
-    size: { real: "0.5 1", tiny: "0.01 0.01" },
-    run: tableFrom,
+  availability: benchmark({ ...AVAILABILITY, minutes: 12, command: "npm run torture -- --availability" }),
+  "availability-etcd": benchmark({
+    ...AVAILABILITY,
+    minutes: 8,
+    command: "npm run torture -- --availability --product etcd",
+    hasFailed: () => false, // a case that etcd fails is not a bug in Keelson
   }),
-  simulator: programPart({
-    minutes: 2,
-    command: "node bench/simulator.ts",
-    size: { real: "60 10", tiny: "1 1" },
-    run: tableFrom,
+  baseline: comparison(1, "--peer floor"),
+  nats: comparison(1, "--peer nats"),
+  redlock: benchmark({
+    minutes: 4,
+    command: "npm run bench:locks --",
+    size: { real: "--rounds 3", tiny: "--rounds 1 --seconds 1 --warm-up 100" },
+    peer: redis,
   }),
-  testing: programPart({
-    minutes: 5,
-    command: "node bench/testing.ts",
-    size: { real: "1000", tiny: "10" },
-    run: tableFrom,
-  }),
-  checker: programPart({
-    minutes: 1,
-    command: "node bench/checker.ts",
+  embedded: benchmark({
+    minutes: 0.5,
+    command: "node bench/embedded.ts",
     size: { real: "7", tiny: "1" },
-    run: tableFrom,
+    needsBundle: true,
   }),
+  calls: benchmark({
+    minutes: 1.5,
+    command: "node bench/embedded-calls/main.ts",
+    size: { real: "--calls 1000", tiny: "--calls 8" },
+    needsBundle: true,
+    peer: redis,
+  }),
+  sessions: benchmark({
+    minutes: 1.5,
+    command: "node bench/login-store.ts",
+    size: { real: "20000", tiny: "100" },
+    needsBundle: true,
+    peer: redis,
+  }),
+  deletion: benchmark({ ...DELETION, command: "node bench/large-deletion.ts" }),
+  expiry: benchmark({ ...DELETION, command: "node bench/large-deletion.ts --only ttl" }),
+  unrelated: benchmark({ minutes: 2, command: "node bench/bystanders.ts", size: { real: "0.5 1", tiny: "0.01 0.01" } }),
+  simulator: benchmark({ minutes: 1, command: "node bench/simulator.ts", size: { real: "60 10", tiny: "1 1" } }),
+  testing: benchmark({ minutes: 1, command: "node bench/testing.ts", size: { real: "100", tiny: "10" } }),
+  checker: benchmark({ minutes: 0.5, command: "node bench/checker.ts", size: { real: "7", tiny: "1" } }),
   course: programPart({
-    minutes: 12,
+    minutes: 4,
     command: "bin/keelson course",
-    size: { real: "all --seed 1", tiny: "simple-1 --seed 1" },
+    size: { real: "all --seed 1 --jobs 3", tiny: "simple-1 --seed 1 --jobs 3" },
     run: runCourse,
     hasFailed: ({ summary }) => summary.some(({ passes, runs }) => passes < runs),
   }),
@@ -96,7 +123,7 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
   return programPart({
     minutes,
     command: `npm run bench -- ${flags}`,
-    size: { real: "--rounds 5 --seconds 2", tiny: `--rounds 1 --seconds 0.05 ${trialFlags}` },
+    size: { real: "--rounds 3 --seconds 2", tiny: `--rounds 1 --seconds 0.05 ${trialFlags}` },
     async run(command) {
       const file = path.join(temporaryDirectory(), "figures.json");
       await runCommand(command, { extraWords: ["--json", file] });
@@ -106,29 +133,15 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
   });
 }
 
-function embedded(minutes: number, file: string, size: Record<"real" | "tiny", string>): Part<Tabulated> {
-  return programPart({
-    minutes,
-    command: `node ${file}`,
-    size,
+function benchmark({ peer, verdict, needsBundle, ...program }: Benchmark): Part<Tabulated> {
+  return programPart<Tabulated>({
+    hasFailed: ({ hasFailed }) => hasFailed,
+    ...program,
     async run(command) {
-      await runCommand("node scripts/bundle/main.mjs");
-      return tableFrom(command);
+      if (needsBundle) await runCommand("node scripts/bundle/main.mjs");
+      const table = await tableFrom(command, verdict && { verdict });
+      return peer === undefined ? table : { ...table, peer: peer() };
     },
-  });
-}
-
-function fullStore(minutes: number, real: string): Part<Tabulated> {
-  const size = { real, tiny: "--keys 1000 --sides keelson" };
-  return programPart({ minutes, command: "node bench/full-store.ts", size, run: tableFrom });
-}
-
-function largeDeletion(program: string): Part<Tabulated> {
-  return programPart({
-    minutes: 5,
-    command: program,
-    size: { real: "--keys 1000000", tiny: "--keys 500" },
-    run: (command) => tableFrom(command, { verdict: /^done$/m }),
   });
 }
 
@@ -141,18 +154,4 @@ async function runCourse(command: string): Promise<PerformanceResults["course"]>
   });
   const { summary }: JsonReport = JSON.parse(readFileSync(file, "utf8"));
   return { command, summary };
-}
-
-/** Runs a benchmark that prints one table, in Markdown or in a frame. */
-async function tableFrom(command: string, options?: CommandOptions): Promise<Tabulated> {
-  const { stdout } = await runCommand(command, options);
-  const lines = stdout.split("\n").filter((line) => /^[|│] /.test(line));
-  const [head, ...rows] = lines.map((line) =>
-    line
-      .split(/[|│]/)
-      .slice(1, -1)
-      .map((cell) => cell.trim()),
-  );
-  if (head === undefined || rows.length === 0) throw new Refusal(`\`${command}\` printed no table:\n${stdout}`);
-  return { command, head, rows };
 }

@@ -1,162 +1,121 @@
 // The tables of docs/evidence/reliability.md.
 import assert from "node:assert/strict";
-import { median } from "../../src/base/index.ts";
 import type { JoinSituation } from "../../src/lab/join/situations.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
 import type { Campaign } from "./campaign-part.ts";
 import type { Printed } from "./part.ts";
+import { cellOf, formatTable, numberIn } from "./printed-table.ts";
 import type { ReliabilityResults } from "./reliability-parts.ts";
 
 const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
-const HUNTS = ["bugs-core", "bugs-members", "bugs-full", "bugs-join"] as const;
-/** A counter of `join`. The results of release 0.3.0 lack it. */
+const RUNS = ["exhaustive", "kills", "network", "soak", "unattended", "differential"] as const;
 const ANY_EXCLUSION = "runs with an exclusion" satisfies JoinSituation;
-
-type Coverage = Campaign["totals"]["coverage"];
 
 export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
   name: "reliability",
-  isTimed: false,
   blocks: [
-    { name: "campaigns", needs: CAMPAIGNS, write: campaigns },
+    { name: "summary", needs: [...CAMPAIGNS, ...RUNS], write: summary },
+    { name: "simulation", needs: CAMPAIGNS, write: simulation },
     { name: "exclusions", needs: ["join"], write: exclusions },
-    { name: "runs", needs: ["exhaustive", "kills", "network", "soak", "differential"], write: otherRuns },
-    { name: "year", needs: ["year"], write: year },
-    { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [`\`${pm2.command}\`:`, pm2.stdout.trim()] },
     {
-      name: "programs",
-      needs: ["programs"],
-      write: ({ programs }) => [`\`${programs.command}\`:`, programs.stdout.trim()],
+      name: "coverage",
+      needs: ["coverage"],
+      write: ({ coverage }) => [formatTable(coverage, ["code lines", "reached"])],
     },
-    { name: "bugs", needs: HUNTS, write: bugs },
+    { name: "faults", needs: ["kills", "network", "soak"], write: faults },
+    { name: "unattended", needs: ["unattended"], write: unattendedOperation },
+    { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [markdownTable(["metric", "value"], pm2.rows)] },
+    { name: "programs", needs: ["programs"], write: applicationBugs },
   ],
 };
 
-function campaigns(results: ReliabilityResults): string[] {
-  const all = CAMPAIGNS.map((name) => results[name]);
-  const rows = all.map(({ flags, totals: { failing, answered, operations, coverage }, figures, gaps }) => [
-    `\`${flags}\``,
-    grouped(failing),
-    excludedRuns(coverage),
-    grouped(figures.virtualHours),
-    answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`,
-    gaps.join("; ") || "-",
-  ]);
-  const failures = all.flatMap(({ flags, totals }) =>
-    [...Map.groupBy(totals.failures, ({ rule }) => rule)].map(
-      ([rule, [first]]) => `- \`${flags}\` breaks the rule "${rule}", first with seed ${first?.seed}.`,
+function summary(results: ReliabilityResults): string[] {
+  const { exhaustive, kills, network, soak, unattended, differential } = results;
+  const total = (of: (campaign: Campaign) => number): string =>
+    grouped(CAMPAIGNS.reduce((sum, name) => sum + of(results[name]), 0));
+  const count = (run: Printed, pattern: RegExp): string => grouped(find(run, pattern));
+  const violations = (run: Printed): string => count(run, /^violations: (\d+)/);
+  const operations = (run: Printed): string => `${count(run, /^operations: (\d+)/)} operations`;
+  const rows = [
+    ["deterministic simulation", `${total(({ totals }) => totals.runs)} runs`, total(({ totals }) => totals.failing)],
+    [
+      "exhaustive search of the Raft core",
+      `${find(exhaustive, /([\d,]+) states/)} states, with up to ${find(exhaustive, /up to ([^;]+);/)}`,
+      exhaustive.hasFailed ? "1" : "0",
+    ],
+    ["real cluster with crashes", operations(kills), violations(kills)],
+    ["real cluster with network faults", operations(network), violations(network)],
+    [
+      "client soak test",
+      `${count(soak, /^writes: (\d+)/)} writes and ${count(soak, /^locks: (\d+)/)} locks from ${count(soak, /(\d+) programs, /)} clients`,
+      violations(soak),
+    ],
+    [
+      "unattended operation test",
+      `${count(unattended, /: (\d+) events in /)} incidents in ${count(unattended, / events in (\d+) s/)} s`,
+      violations(unattended),
+    ],
+    [
+      `differential test against ${differential.peer}`,
+      `${count(differential, /(\d+) answers compared in /)} responses`,
+      count(differential, /(\d+) differences$/),
+    ],
+  ];
+  return [markdownTable(["test", "checked", "violations"], rows)];
+}
+
+function simulation(results: ReliabilityResults): string[] {
+  const rows = CAMPAIGNS.map((name) => {
+    const { totals, figures, gaps } = results[name];
+    const { runs, failing, answered, operations } = totals;
+    const completed = answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`;
+    return [name, grouped(runs), grouped(failing), figures.virtualHours.toFixed(1), completed, grouped(gaps.length)];
+  });
+  const failures = CAMPAIGNS.flatMap((name) =>
+    [...Map.groupBy(results[name].totals.failures, ({ rule }) => rule)].map(
+      ([rule, [first]]) => `- \`${name}\` violates the rule "${rule}", first with seed ${first?.seed}.`,
     ),
   );
   return [
-    markdownTable(
-      [
-        "`keelson simulate`",
-        "violations",
-        "runs with an exclusion",
-        "virtual hours",
-        "operations answered",
-        "not checked",
-      ],
-      rows,
-    ),
+    markdownTable(["part", "seeds", "violations", "simulated hours", "operations completed", "coverage gaps"], rows),
     ...(failures.length === 0 ? [] : [failures.join("\n")]),
   ];
 }
 
-function excludedRuns(coverage: Coverage): string {
-  const counts = exclusionCounts(coverage).map(([, runs]) => runs);
-  if (counts.length === 0) return "0";
-  const any = coverage[ANY_EXCLUSION];
-  return any === undefined ? `at least ${grouped(Math.max(...counts))}` : grouped(any);
-}
-
 function exclusions({ join: { totals } }: ReliabilityResults): string[] {
-  const counts = exclusionCounts(totals.coverage).toSorted(([, one], [, other]) => other - one);
-  const table = markdownTable(
-    ["exclusion", `runs of ${grouped(totals.runs)}`],
-    counts.map(([name, runs]) => [name, grouped(runs)]),
-  );
-  const sum = `The rows add up to ${grouped(counts.reduce((total, [, runs]) => total + runs, 0))}, but a run can meet several exclusions.`;
-  if (totals.coverage[ANY_EXCLUSION] !== undefined) return [table, sum];
-  return [
-    table,
-    `${sum} This release didn't count how many runs met any. Nor did it count the exclusion "a moved member that is its own only seed".`,
-  ];
+  const excluded = totals.coverage[ANY_EXCLUSION] ?? assert.fail(`join has no counter "${ANY_EXCLUSION}"`);
+  return [`Of the ${grouped(totals.runs)} \`join\` runs, ${grouped(excluded)} had at least one exclusion.`];
 }
 
-function exclusionCounts(coverage: Coverage): (readonly [name: string, runs: number])[] {
-  return Object.entries(coverage).flatMap(([counter, runs]) => {
-    const name = /^excluded: (.+)/.exec(counter)?.[1];
-    return name === undefined ? [] : [[name, runs] as const];
+function faults(results: ReliabilityResults): string[] {
+  const rows = (["kills", "network", "soak"] as const).map((name) => {
+    const counts = find(results[name], /^faults: (.*)$/).split(", ");
+    return [name, counts.filter((count) => !count.startsWith("0 ")).join(", ")];
   });
+  return [markdownTable(["part", "injected faults"], rows)];
 }
 
-function otherRuns({ exhaustive, kills, network, soak, differential }: ReliabilityResults): string[] {
+function unattendedOperation({ unattended: run }: ReliabilityResults): string[] {
   const rows = [
-    summaryRow(exhaustive, (find) => [
-      `every order of ${find(/up to ([^;]+);/)}`,
-      `${find(/([\d,]+) states/)} states`,
-      exhaustive.hasFailed ? "1" : "0",
-    ]),
-    ...[kills, network].map((run) =>
-      summaryRow(run, (find) => [
-        `real members on hosts of their own: ${find(/^faults: (.*)$/m)
-          .split(", ")
-          .filter((count) => !count.startsWith("0 "))
-          .join(", ")}`,
-        `${grouped(find(/^operations: (\d+)/m))} operations`,
-        find(/^violations: (\d+)/m),
-      ]),
-    ),
-    summaryRow(soak, (find) => [
-      `${find(/(\d+) programs, /)} typed clients, ${find(/(\d+) kills/)} kills`,
-      `${grouped(find(/^writes: (\d+)/m))} writes and ${grouped(find(/^locks: (\d+)/m))} locks`,
-      find(/^violations: (\d+)/m),
-    ]),
-    summaryRow(differential, (find) => [
-      `the same requests to etcd ${differential.etcd}`,
-      `${grouped(find(/(\d+) answers compared in /))} responses`,
-      find(/(\d+) differences$/m),
-    ]),
+    ["data written", find(run, /^acknowledged: (.*)$/)],
+    ["manual commands needed", find(run, /^commands of a person: (\d+)/)],
+    ["memory in each third of the run", find(run, /^memory of the largest member: (.*) by thirds/)],
+    ["disk space in each third of the run", find(run, /^disk of the largest member: (.*) by thirds/)],
   ];
-  return [markdownTable(["run", "checked", "violations", "command"], rows)];
+  return [markdownTable(["metric", "value"], rows)];
 }
 
-function year({ year: run }: ReliabilityResults): string[] {
-  const row = summaryRow(run, (find) => [
-    find(/: (\d+) events in /),
-    find(/^acknowledged: (.*)$/m),
-    find(/^memory of the largest member: (.*) by thirds/m),
-    find(/^disk of the largest member: (.*) by thirds/m),
-    find(/^violations: (\d+)/m),
-  ]);
-  return [markdownTable(["events", "written", "memory", "disk", "violations", "command"], [row])];
-}
-
-/** `find` gives the first group of a pattern. The pattern must match once: lines of progress resemble the summary. */
-function summaryRow({ command, stdout }: Printed, cellsOf: (find: (pattern: RegExp) => string) => string[]): string[] {
-  const find = (pattern: RegExp): string => {
-    const [match, ...others] = stdout.matchAll(new RegExp(pattern, "gm"));
-    assert(others.length === 0, `${command} printed ${pattern} more than once`);
-    return match?.[1] ?? assert.fail(`${command} printed no ${pattern}`);
-  };
-  return [...cellsOf(find), `\`${command}\``];
-}
-
-function bugs(results: ReliabilityResults): string[] {
-  const all = HUNTS.flatMap((name) => results[name]);
-  const groups = Map.groupBy(all, ({ system, isBlind }) => `\`${system}\`${isBlind ? ", written blind" : ""}`);
-  const rows = [...groups].map(([group, own]) => {
-    const seeds = own.filter(({ rule }) => rule !== undefined).map((bug) => bug.seeds);
-    const survivors = own.filter(({ rule }) => rule === undefined).map(({ name }) => name);
-    const needed = seeds.length === 0 ? ["", ""] : [median(seeds) ?? 0, Math.max(...seeds)].map(grouped);
-    return [group, `${seeds.length} of ${own.length}`, ...needed, survivors.join(", ") || "-"];
-  });
+function applicationBugs({ programs }: ReliabilityResults): string[] {
+  const firstSeeds = programs.rows.map((row) => numberIn(cellOf(programs, row, "first"))).filter(Number.isFinite);
+  const found = `The simulator found the bug in ${firstSeeds.length} of ${programs.rows.length} applications`;
   return [
-    markdownTable(
-      ["system", "found", "seeds needed, median", "maximum", "not found within their limit of seeds"],
-      rows,
-    ),
-    "Some faults and rules have since been modelled on the bugs that were written blind, so their rows are no longer a blind test.",
+    firstSeeds.length === 0 ? `${found}.` : `${found}, and needed at most ${Math.max(...firstSeeds)} seeds for those.`,
   ];
+}
+
+/** Returns the first group of a pattern. The pattern must match exactly once, because progress lines resemble the summary. */
+function find({ command, stdout }: Printed, pattern: RegExp): string {
+  const [match, ...others] = stdout.matchAll(new RegExp(pattern, "gm"));
+  assert(others.length === 0, `${command} printed ${pattern} more than once`);
+  return match?.[1] ?? assert.fail(`${command} printed no ${pattern}`);
 }

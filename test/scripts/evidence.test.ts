@@ -3,10 +3,14 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
-import { outdatedFiles, type Page, readMeasurement } from "../../scripts/evidence/blocks.ts";
+import { compare } from "../../bench/peer/report.ts";
+import { outdatedFiles, type Page } from "../../scripts/evidence/blocks.ts";
+import { AVAILABILITY_COSTS, whereEtcdIsAhead } from "../../scripts/evidence/etcd-ahead.ts";
 import { describeStatus, measureParts, type SittingPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
 import type { Part } from "../../scripts/evidence/part.ts";
 import { PERFORMANCE_PAGE } from "../../scripts/evidence/performance-blocks.ts";
+import type { PerformanceResults } from "../../scripts/evidence/performance-parts.ts";
+import { ratioText } from "../../scripts/evidence/ratios.ts";
 import { RELIABILITY_PAGE } from "../../scripts/evidence/reliability-blocks.ts";
 import type { ReliabilityResults } from "../../scripts/evidence/reliability-parts.ts";
 import { ROOT } from "../support/repository.ts";
@@ -16,7 +20,6 @@ type Results = Record<"one" | "two", number>;
 
 const PAGE: Page<Results> = {
   name: "page",
-  isTimed: false,
   blocks: [
     { name: "one", needs: ["one"], write: ({ one }) => [`$1 is ${one}`] },
     { name: "sum", needs: ["one", "two"], write: ({ one, two }) => [`sum ${one + two}`] },
@@ -37,7 +40,7 @@ test("the pages and the README show their results", () => {
   assert.deepEqual([...outdatedFiles(ROOT, RELIABILITY_PAGE).keys()], [], "run npm run reliability -- --write");
 });
 
-test("a block keeps its text until all its parts are measured, and the page says which are missing", () => {
+test("a block says that it is not measured until all its parts have a result", () => {
   const root = temporaryDirectory();
   const written = (results: object): string => {
     const origin = { release: "1.0.0", commit: "0123456789", machine: "a machine" };
@@ -45,11 +48,10 @@ test("a block keeps its text until all its parts are measured, and the page says
     put(root, "docs/evidence/page/results.json", JSON.stringify({ origins, results }));
     return outdatedFiles(root, PAGE).get("docs/evidence/page.md") ?? "";
   };
-  put(root, "docs/evidence/page.md", `${block("commit", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
-  assert.equal(outdatedFiles(root, PAGE).size, 0);
-  assert.equal(written({}), "");
-  assert.match(written({ one: 1 }), /release 1\.0\.0 at commit 0123456, on a machine.*Not measured yet: two\./s);
-  assert.ok(written({ one: 1 }).endsWith(`${block("one", "$1 is 1")}prose\n${block("sum", "old")}`));
+  put(root, "docs/evidence/page.md", `${block("commands", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
+  assert.equal(written({}).match(/Not measured yet/g)?.length, 3);
+  assert.match(written({ one: 1 }), /release 1\.0\.0 at commit 0123456, on a machine/);
+  assert.ok(written({ one: 1 }).endsWith(`${block("one", "$1 is 1")}prose\n${block("sum", "Not measured yet.")}`));
 
   const whole = written({ one: 1, two: 2 });
   assert.doesNotMatch(whole, /old|yet/);
@@ -61,12 +63,25 @@ test("a block keeps its text until all its parts are measured, and the page says
   assert.throws(() => outdatedFiles(root, PAGE), /docs\/evidence\/page\.md lacks the markers of the block one/);
 });
 
+test("the table of commands shows each part's peer version and duration", () => {
+  const root = temporaryDirectory();
+  const origin = { release: "1.0.0", commit: "a", machine: "a machine", minutes: 1.5 };
+  const results = { one: { command: "first", peer: "etcd 3.6.0" }, two: { command: "second" } };
+  put(root, "docs/evidence/page/results.json", JSON.stringify({ origins: { one: origin, two: origin }, results }));
+  put(root, "docs/evidence/page.md", block("commands", "old"));
+  const text = outdatedFiles(root, { ...PAGE, blocks: [] }).get("docs/evidence/page.md");
+  assert.ok(
+    text?.includes("| one | `first` | etcd 3.6.0 | 1.5 |\n| two | `second` |  | 1.5 |\n| total |  |  | 3.0 |"),
+    text,
+  );
+});
+
 /** A page in a new directory, with parts that note their calls. */
 function measuredPage(t: TestContext) {
   t.mock.method(console, "log", () => {});
   t.mock.method(console, "error", () => {});
   const pagesRoot = temporaryDirectory();
-  put(pagesRoot, "docs/evidence/page.md", ["commit", "one", "sum"].map((name) => block(name, "old")).join(""));
+  put(pagesRoot, "docs/evidence/page.md", ["commands", "one", "sum"].map((name) => block(name, "old")).join(""));
   const calls: string[] = [];
   const pausing = new Set<string>();
   const part = (name: string): Part<number> => ({
@@ -102,7 +117,10 @@ function measuredPage(t: TestContext) {
     return calls.splice(0);
   };
   const text = () =>
-    readFileSync(path.join(pagesRoot, "docs/evidence/page.md"), "utf8").replaceAll(process.versions.node, "N");
+    readFileSync(path.join(pagesRoot, "docs/evidence/page.md"), "utf8").replaceAll(
+      /\d+ cores of .*? and Node \d+\.\d+\.\d+/g,
+      "Node N",
+    );
   return { selection, pausing, sit, text };
 }
 
@@ -116,10 +134,9 @@ test("a release measures each part once, and a single part again on request", as
   assert.deepEqual(await sit("d", { names: ["two"], seeds: 7 }), ["two"]);
   assert.deepEqual(await sit("e", { names: ["two"], seeds: 7 }), []);
   assert.equal(describeStatus(selection), "measured for release 1.0.0: one, two");
-  assert.match(text(), /^These figures are of release 1\.0\.0\. They were measured at several commits/m);
-  assert.ok(text().includes(block("one", "$1 is 1\n\nMeasured for release 1.0.0 at commit a, on Node N.")));
   const origins = "Measured for release 1.0.0 at commit a, on Node N (`one`); at commit d, on Node N (`two`).";
-  assert.ok(text().includes(block("sum", `sum 8\n\n${origins}`)));
+  assert.ok(text().includes(origins));
+  assert.ok(text().includes(block("sum", "sum 8")));
 });
 
 test("the next release measures every part, and meanwhile the page names the release of each", async (t) => {
@@ -127,7 +144,6 @@ test("the next release measures every part, and meanwhile the page names the rel
   await sit("a");
   pausing.add("two");
   assert.deepEqual(await sit("b", { release: "2.0.0" }), ["one", "two"]);
-  assert.match(text(), /of release 2\.0\.0 and release 1\.0\.0\./);
   assert.match(text(), /release 2\.0\.0 at commit b, on Node N \(`one`\)\. Measured for release 1\.0\.0 at commit a/);
   pausing.clear();
   assert.deepEqual(await sit("b", { release: "2.0.0" }), ["two resumed"]);
@@ -155,33 +171,67 @@ test("an interrupted measurement continues at its commit, and keeps its progress
 test("a run's figures come from its summary, not from its lines of progress", () => {
   const printed = (stdout: string) => ({ command: "run", stdout, hasFailed: false });
   const torture = printed("faults: 2 kills\noperations: 9\nviolations: 0\n");
+  const campaign = { totals: { runs: 1, failing: 0 } };
   const others = {
+    ...Object.fromEntries(["core", "members", "full", "join", "twice"].map((name) => [name, campaign])),
+    unattended: printed("seed 7: 2 events in 9 s\nviolations: 0\n"),
     exhaustive: printed("up to 1 timeout; lost messages\n12 states"),
     kills: torture,
     network: torture,
     soak: printed("4 programs, 9 s\nfaults: 2 kills\nwrites: 5\nlocks: 3\nviolations: 0\n"),
   };
-  const runs = RELIABILITY_PAGE.blocks.find(({ name }) => name === "runs");
+  const runs = RELIABILITY_PAGE.blocks.find(({ name }) => name === "summary");
   const tableOf = (stdout: string) =>
-    runs?.write({ ...others, differential: { ...printed(stdout), etcd: "3.5" } } as ReliabilityResults).join("") ?? "";
+    runs?.write({ ...others, differential: { ...printed(stdout), peer: "etcd 3.5" } } as ReliabilityResults).join("") ??
+    "";
   const summary = "etcd and keelson: 200 sequences, 50 operations, 77 answers compared in 9 s: 0 differences\n";
   assert.match(tableOf(`100 sequences, 33 answers compared\n${summary}`), /\| 77 responses \| 0 \|/);
   assert.throws(() => tableOf(summary + summary), /more than once/);
 });
 
-test("the tables count the runs with an exclusion, or give a lower bound if the results don't", () => {
-  const results = readMeasurement(ROOT, RELIABILITY_PAGE).results as ReliabilityResults;
-  const tablesOf = (coverage: Record<string, number>): string => {
-    const join = { ...results.join, flags: "join", totals: { ...results.join.totals, failing: 0, coverage } };
-    const blocks = RELIABILITY_PAGE.blocks.filter(({ name }) => name === "campaigns" || name === "exclusions");
-    return blocks.flatMap(({ write }) => write({ ...results, join })).join("\n");
+test("a stored p99 with too few samples has no ratio", () => {
+  const pooled = { keelson: Number.NaN, peer: 1 };
+  const p99 = compare({
+    row: "put",
+    figure: "p99",
+    unit: "ms",
+    higherIsBetter: false,
+    keelson: [2],
+    peer: [1],
+    pooled,
+  });
+  assert.equal(ratioText(JSON.parse(JSON.stringify(p99))), "-");
+});
+
+test("the list of results where etcd is ahead has the losses of every comparison, and no wins", () => {
+  const rate = (row: string, keelson: number[]) =>
+    compare({ row, figure: "throughput", unit: "/s", higherIsBetter: true, keelson, peer: [200, 200] });
+  const figures = [rate("lost", [100, 100]), rate("won", [300, 300]), rate("even", [100, 210])];
+  const table = (head: string[], ...rows: string[][]) => ({ command: "", head, rows, notes: [], hasFailed: false });
+  const cases = ["case", ...AVAILABILITY_COSTS, "result"];
+  const results: Partial<PerformanceResults> = {
+    etcd: { command: "", peer: "etcd", figures },
+    "etcd-tls": { command: "", peer: "etcd", figures },
+    "large-store": table(
+      ["product", "step", "seconds", "CPU per key, µs", "peak memory, MiB", "elections"],
+      ["keelson", "add a member", "12.0", "1", "900", "0"],
+      ["etcd", "add a member", "6.10", "1", "1,100", "0"],
+    ),
+    network: table(["fault", "during", "after"], ["reset", "1.0 / 2.0", "**>20 / 2.0**"]),
+    availability: table(
+      cases,
+      ["crash", "0 (2) of 9", "0 (1) of 9", "0", "FAILED"],
+      ["auto", "1 (0) of 9", "0 (0) of 9", "0", "FAILED"],
+    ),
+    "availability-etcd": table(cases, ["crash", "0 (1) of 9", "0 (3) of 9", "0", "passed"]),
   };
-  const each = { crashes: 99, "excluded: fire": 3, "excluded: flood": 5 };
-  assert.match(
-    tablesOf(each),
-    /`join` \| 0 \| at least 5 \|.*\| flood \| 5 \|\n\| fire \| 3 \|.*up to 8,.*didn't count/s,
-  );
-  const counted = tablesOf({ ...each, "runs with an exclusion": 6 });
-  assert.match(counted, /`join` \| 0 \| 6 \|/);
-  assert.doesNotMatch(counted, /didn't count/);
+  const [text = ""] = whereEtcdIsAhead(results as PerformanceResults);
+  assert.deepEqual(text.split("\n").slice(2), [
+    "| lost | throughput per second | 100 | 200 |",
+    "| lost, with TLS | throughput per second | 100 | 200 |",
+    "| large store: add a member | seconds | 12.0 | 6.10 |",
+    "| network fault: reset | downtime, s (after) | >20 | 2.0 |",
+    "| availability: crash | failed etcdctl calls | 0 (2) of 9 | 0 (1) of 9 |",
+    "| availability: crash | result | FAILED | passed |",
+  ]);
 });

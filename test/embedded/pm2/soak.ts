@@ -61,9 +61,9 @@ export async function soak(options: SoakOptions): Promise<Record<string, number>
   return {
     ...faults,
     "acknowledged writes": load.acknowledged.length,
-    "requests that a kill failed": load.failures.length,
-    "longest answered request, ms": Math.round(load.longestMs),
-    ticks: ticks.length,
+    "requests that failed during a kill": load.failures.length,
+    "slowest successful request, ms": Math.round(load.longestMs),
+    "jobs run": ticks.length,
   };
 }
 

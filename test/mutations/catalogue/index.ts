@@ -36,7 +36,7 @@ import { watchBugs } from "./watches.ts";
 
 export { controls } from "./controls.ts";
 
-export const bugsWrittenBlind: readonly PlantedBug[] = [
+const bugsWrittenBlind: readonly PlantedBug[] = [
   ...blindBugs,
   ...blindRequestBugs,
   ...blindTransportBugs,

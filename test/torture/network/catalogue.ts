@@ -76,7 +76,7 @@ export const FAMILIES = {
       begin: (network, { leader, followers }) => network.drop(between([leader], followers)),
     },
     {
-      name: "the leader and one follower are cut apart",
+      name: "the leader and one follower are partitioned",
       begin: (network, { leader, follower }) => network.drop(between([leader], [follower])),
     },
   ],
@@ -108,7 +108,7 @@ export const FAMILIES = {
   "changed addresses": [{ name: "the leader's address changes", begin: (network, { leader }) => network.move(leader) }],
   "silent name servers": [
     {
-      name: "a lost follower's name gets no answer; one reset",
+      name: "DNS times out for an unreachable follower; connections are reset",
       async begin(network, { follower, all, durationMs }) {
         network.silence([follower]);
         await network.reset(between([follower], all));
@@ -117,7 +117,7 @@ export const FAMILIES = {
       },
     },
     {
-      name: "no name gets an answer; one reset",
+      name: "DNS times out for all members; connections are reset",
       begin(network, { members, all }) {
         network.silence(members);
         return network.forget(paths(all, all), "reset");

@@ -114,7 +114,8 @@ function tableOf(trials: Trials): string {
     });
     return `| ${name} | ${cells.join(" | ")} |`;
   });
-  const head = "| fault | during: any member | typed client | etcd3 | after: every member | typed client | etcd3 |";
+  const head =
+    "| fault | during: any member | during: Keelson client | during: etcd3 | after: every member | after: Keelson client | after: etcd3 |";
   return [head, `|---|${"---:|".repeat(COLUMNS.length)}`, ...rows].join("\n");
 }
 
