@@ -175,10 +175,8 @@ test("every step but the first has a planted mistake, and the diagnosis names on
 test("the manual has every option, and every step in order, marked if it is stricter than the grader", () => {
   const manual = page("course/course-steps");
   for (const { long } of courseStepsCommand().options) assert.ok(manual.includes(`| \`${long}`), String(long));
-  const rows = [...manual.matchAll(/^\| \d+ \| `([\w-]+)`( †)? \|/gm)].map(([, name, mark]) => [
-    name,
-    mark !== undefined,
-  ]);
+  const items = page("course/step-list").matchAll(/^\d+\. `([\w-]+)`( †)?:/gm);
+  const rows = Array.from(items, ([, name, mark]) => [name, mark !== undefined]);
   assert.deepEqual(
     rows,
     STEPS.map(({ name, stricter }) => [name, stricter !== undefined]),
