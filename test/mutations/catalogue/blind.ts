@@ -116,7 +116,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
       {
         file: "src/db/mvcc/watch/watchable-store.ts",
         find: "this.unsyncAll(this._store.revision + 1);",
-        replace: "this.unsyncAll();",
+        replace: "this.unsyncAll(this._store.revision);",
       },
     ],
   },
