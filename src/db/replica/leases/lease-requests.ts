@@ -24,7 +24,8 @@ export class LeaseRequests {
   private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
   private readonly pending = new Map<RequestId, PendingRequest>();
-  private unsent: PendingRequest[] = [];
+  /** The requests to send next. A subset of `pending`, so it stays bounded while no leader is known. */
+  private readonly unsent = new Map<RequestId, PendingRequest>();
   private lastId = 0;
   private sentToLeader: NodeId | undefined;
   private sentInTerm: Term = 0;
@@ -43,12 +44,13 @@ export class LeaseRequests {
     const id = ++this.lastId;
     const pending: PendingRequest = { request: { id, action, lease }, sentAt: undefined };
     this.pending.set(id, pending);
-    this.unsent.push(pending);
+    this.unsent.set(id, pending);
     return id;
   }
 
   abandon(id: RequestId): void {
     this.pending.delete(id);
+    this.unsent.delete(id);
   }
 
   /**
@@ -58,24 +60,29 @@ export class LeaseRequests {
     if (this.pending.size === 0) return;
     const { leader, term } = this.node;
     if (leader === undefined) return;
-    if (leader !== this.sentToLeader || term !== this.sentInTerm) this.unsent = [...this.pending.values()];
+    const isNewLeader = leader !== this.sentToLeader || term !== this.sentInTerm;
+    const due = isNewLeader ? this.pending : this.unsent;
     this.sentToLeader = leader;
     this.sentInTerm = term;
-    const requests = this.unsent.filter(({ request }) => this.pending.has(request.id));
-    this.unsent = [];
-    if (requests.length > 0) this.send(leader, requests, now);
+    if (due.size === 0) return;
+    const requests = [...due.values()];
+    this.unsent.clear();
+    this.send(leader, requests, now);
   }
 
   /** Retries requests that have timed out. */
   tick(now: number): void {
-    for (const pending of this.pending.values()) {
-      if (pending.sentAt !== undefined && now - pending.sentAt >= this.retryMs) this.unsent.push(pending);
+    for (const [id, pending] of this.pending) {
+      if (pending.sentAt !== undefined && now - pending.sentAt >= this.retryMs) this.unsent.set(id, pending);
     }
   }
 
   /** Completes requests with the leader's responses. Duplicates and responses to abandoned requests are ignored. */
   answered(answers: readonly LeaseAnswer[]): void {
-    for (const answer of answers) if (this.pending.delete(answer.id)) this.outbox.leases.push(answer);
+    for (const answer of answers) {
+      this.unsent.delete(answer.id);
+      if (this.pending.delete(answer.id)) this.outbox.leases.push(answer);
+    }
   }
 
   private send(leader: NodeId, pending: readonly PendingRequest[], now: number): void {
