@@ -1,4 +1,5 @@
-// The speed of the linearizability checker on register histories: calls of the model's step function per second, on one core.
+// The speed of the linearizability checker on register histories: calls of the model's step function per second, on one
+// core.
 // Usage: node bench/checker.ts [runs per workload, default 7]
 import Table from "cli-table3";
 import { median } from "../src/base/index.ts";

@@ -1,4 +1,5 @@
-// The memory of three members under churn: keys, leases, watchers, locks and connections come and go, while the amount of data stays the same.
+// The memory of three members under churn: keys, leases, watchers, locks and connections come and go, while the amount
+// of data stays the same.
 // Usage: node bench/churn.ts [--minutes 120] [--rounds-per-second 30]. Prints one line per minute.
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -1,12 +1,13 @@
-// A store at its quota: fills three members with small keys in random order. Then it reads all keys in one range, takes a backup, restarts a
-// follower and adds a member. Writes continue while the member joins. Exits with status 1 if this checkout's cluster had an election,
-// or sent the new member more than one snapshot.
+// A store at its quota: fills three members with small keys in random order. Then it reads all keys in one range, takes
+// a backup, restarts a follower and adds a member. Writes continue while the member joins. Exits with status 1 if this
+// checkout's cluster had an election, or sent the new member more than one snapshot.
 //
 //   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd] [--writes-per-second 1000]
 //
-// A side is `keelson`, `etcd`, or the directory of an earlier release after its `npm run setup`. The default number of keys fills 99 % of
-// the default quota. Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures.
-// The memory leaves out mapped files. With fewer than 16,000 keys, a new member may receive the log instead of the store.
+// A side is `keelson`, `etcd`, or the directory of an earlier release after its `npm run setup`. The default number of
+// keys fills 99 % of the default quota. Each row shows the members that do the work of a step: their mean CPU time, and
+// the maximum of the other figures. The memory leaves out mapped files. With fewer than 16,000 keys, a new member may
+// receive the log instead of the store.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import path from "node:path";
@@ -147,7 +148,10 @@ async function measure(
     console.log(`| ${[side, name, seconds, ...figures, elections].join(" | ")} |`);
 }
 
-/** Returns a function that ends the measurement, and gives the name and the figures of the row. Members may start meanwhile. */
+/**
+ * Returns a function that ends the measurement, and gives the name and the figures of the row. Members may start
+ * meanwhile.
+ */
 async function startMeter(name: string, members: readonly MemberProcess[]): Promise<() => Promise<readonly string[]>> {
   const cpu = () => cpuSeconds(members.map(({ pid }) => pid)) / members.length;
   const mebibytes = () =>
@@ -205,7 +209,10 @@ async function download({ clientUrl }: MemberProcess, method: string, request: U
   if (bytes < keys * VALUE.length) throw new Error(`${method} returned only ${bytes} bytes`);
 }
 
-/** The turn in which Node loads the program doesn't count. It is over when the member answers, before it reads its files. */
+/**
+ * The turn in which Node loads the program doesn't count. It is over when the member answers, before it reads its
+ * files.
+ */
 async function start(member: MemberProcess): Promise<void> {
   member.start();
   await eventually(`${member.name} answers`, async () => (await fetch(`${member.clientUrl}/livez`)).text(), {

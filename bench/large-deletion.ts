@@ -1,5 +1,6 @@
-// Deletes many watched keys in a cluster of three processes, by range and by revoking their lease, and compacts them afterwards. Prints the
-// elections and the longest turn of an event loop in each phase. Exits with status 1 after an election.
+// Deletes many watched keys in a cluster of three processes, by range and by revoking their lease, and compacts them
+// afterwards. Prints the elections and the longest turn of an event loop in each phase. Exits with status 1 after an
+// election.
 //
 //   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease|ttl]
 //

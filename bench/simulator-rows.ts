@@ -1,5 +1,5 @@
-// The simulator's speed on one core. The rows are the cluster of the speed goal (5 replicas, heartbeats every 100 ms, 50 operations per
-// second, all checks on) with and without faults, and the general swarm.
+// The simulator's speed on one core. The rows are the cluster of the speed goal (5 replicas, heartbeats every 100 ms,
+// 50 operations per second, all checks on) with and without faults, and the general swarm.
 // simulator.ts runs it.
 import os from "node:os";
 import Table from "cli-table3";
@@ -68,7 +68,9 @@ interface Measured {
   readonly operations: number;
   readonly events: number;
   readonly wallMs: number;
-  /** The CPU time of this process, garbage collection included. It depends less on other programs than wall time does. */
+  /**
+   * The CPU time of this process, garbage collection included. It depends less on other programs than wall time does.
+   */
   readonly cpuMs: number;
 }
 

@@ -1,5 +1,5 @@
-// Histories of several kinds of objects with a known verdict, generated from a seed. Clients work on one real object, and every operation
-// takes effect at one moment between its call and its return.
+// Histories of several kinds of objects with a known verdict, generated from a seed. Clients work on one real object,
+// and every operation takes effect at one moment between its call and its return.
 import { Prng } from "../src/base/index.ts";
 import type {
   CellValue,
@@ -89,7 +89,10 @@ export function generateHistory<Input, Output>(
 /** The maximum number of steps in a transaction. */
 const STEPS_MAX = 4;
 
-/** Transactions on a store that is empty at first. Writes add to the key's list, or replace its value; each value is written once. */
+/**
+ * Transactions on a store that is empty at first. Writes add to the key's list, or replace its value; each value is
+ * written once.
+ */
 export function transactionHistory(
   workload: Workload & { readonly keys: number; readonly writes: "append" | "write" },
 ): readonly Operation<TransactionInput, TransactionOutput>[] {

@@ -1,5 +1,5 @@
-// Loaded into a member by large-deletion.ts: measures the CPU time of the longest turn of its event loop. Unlike the wall time, that
-// depends little on other processes.
+// Loaded into a member by large-deletion.ts: measures the CPU time of the longest turn of its event loop. Unlike the
+// wall time, that depends little on other processes.
 import { renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { isMainThread } from "node:worker_threads";

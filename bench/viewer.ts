@@ -29,7 +29,9 @@ const KINDS: Readonly<Record<string, keyof Shift>> = {
   snapshotIndex: "index",
 };
 
-/** Zooms and pans, and takes the time that the page's script needs for each step. Text, because it runs in the browser. */
+/**
+ * Zooms and pans, and takes the time that the page's script needs for each step. Text, because it runs in the browser.
+ */
 const ZOOM_AND_PAN = `(async () => {
   const canvas = document.querySelector(".timeline canvas");
   const taken = [];

@@ -1,7 +1,9 @@
-// `npm run site`: builds the pages of web/ as static files in dist/site/. With --if-stale, only if a source has changed.
+// `npm run site`: builds the pages of web/ as static files in dist/site/. With --if-stale, only if a source has
+// changed.
 //
-// The pages work from any web host, from a sub-path, and from file://, where browsers refuse module scripts, worker files and font files.
-// So each page is one classic script, a worker is text inside it, and the fonts are in the style sheet.
+// The pages work from any web host, from a sub-path, and from file://, where browsers refuse module scripts, worker
+// files and font files. So each page is one classic script, a worker is text inside it, and the fonts are in the style
+// sheet.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type BuildOptions, build, type OnLoadResult, type Plugin } from "esbuild";
@@ -30,7 +32,10 @@ const options: BuildOptions = {
   logLevel: "warning",
 };
 
-/** Puts the switches for "Break it" into the simulator of the playground. Everything else is built from the source as it is. */
+/**
+ * Puts the switches for "Break it" into the simulator of the playground. Everything else is built from the source as it
+ * is.
+ */
 const plantedBugs: Plugin = {
   name: "planted-bugs",
   setup({ onLoad }) {
@@ -48,7 +53,9 @@ const plantedBugs: Plugin = {
   },
 };
 
-/** Every schema of zod has methods that write it as JSON Schema. The playground calls none, and its download is limited. */
+/**
+ * Every schema of zod has methods that write it as JSON Schema. The playground calls none, and its download is limited.
+ */
 const withoutJsonSchema: Plugin = {
   name: "without-json-schema",
   setup({ onResolve, onLoad }) {
@@ -95,7 +102,10 @@ const withoutCollectionModels: Plugin = {
 
 const PLAYGROUND_WORKER = path.join(web, "playground", "worker.ts");
 
-/** `import { script } from "./file.ts?script"` gives the bundled file as text, and `import { style } from "./file.css?style"` a style sheet. */
+/**
+ * `import { script } from "./file.ts?script"` gives the bundled file as text, and `import { style } from
+ * "./file.css?style"` a style sheet.
+ */
 const fileText: Plugin = {
   name: "file-text",
   setup({ onResolve, onLoad }) {
@@ -120,7 +130,10 @@ const fileText: Plugin = {
   },
 };
 
-/** The trace viewer saves itself with a trace: as a named function, its script can ask for its own text, also from file://. */
+/**
+ * The trace viewer saves itself with a trace: as a named function, its script can ask for its own text, also from
+ * file://.
+ */
 const SELF = "function keelsonPage(){";
 
 /** Builds all pages. Throws when a source is wrong; esbuild has printed where. */

@@ -13,8 +13,8 @@ export function isCurrent(name) {
 }
 
 /**
- * Runs `build`, whose output includes `file`, and then stamps it. The stamp has the time of the beginning, so an edit during the build makes it stale.
- * It is replaced atomically, because several builds may run at once.
+ * Runs `build`, whose output includes `file`, and then stamps it. The stamp has the time of the beginning, so an edit
+ * during the build makes it stale. It is replaced atomically, because several builds may run at once.
  */
 export async function buildAndStamp(name, file, build) {
   const began = new Date();

@@ -19,9 +19,14 @@ const PACKAGE_FILES = [
   "dist/LICENSES.txt",
   "dist/keelson.cdx.json",
 ];
-/** The programs have a copy of lmdb's JavaScript, but its package leads to the binary, and has the binary's licenses. */
+/**
+ * The programs have a copy of lmdb's JavaScript, but its package leads to the binary, and has the binary's licenses.
+ */
 const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
-/** The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left out. */
+/**
+ * The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left
+ * out.
+ */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
 /** The Debian packages of the shared libraries. */
 const SYSTEM_PACKAGES = ["libc6", "libgcc-s1", "libstdc++6"];
@@ -59,7 +64,10 @@ function dependencyFiles(): readonly string[] {
   return globSync(patterns, { cwd: SOURCE }).filter((file) => DEPENDENCY_FILE.test(path.basename(file)));
 }
 
-/** Loads the addons, and copies what the dynamic linker has mapped then: exactly the binaries of this platform, and their libraries. */
+/**
+ * Loads the addons, and copies what the dynamic linker has mapped then: exactly the binaries of this platform, and
+ * their libraries.
+ */
 async function addNativeCode(): Promise<void> {
   for (const name of NATIVE_PACKAGES) await import(name);
   const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] };
@@ -68,7 +76,9 @@ async function addNativeCode(): Promise<void> {
     copy(file, file.startsWith(`${SOURCE}/`) ? path.join(PACKAGE, path.relative(SOURCE, file)) : file);
 }
 
-/** The licenses of the libraries, and their versions: these identify the sources, and vulnerability scanners read them. */
+/**
+ * The licenses of the libraries, and their versions: these identify the sources, and vulnerability scanners read them.
+ */
 function addSystemPackageRecords(): void {
   const records = readFileSync("/var/lib/dpkg/status", "utf8").split("\n\n");
   for (const name of SYSTEM_PACKAGES) {

@@ -14,7 +14,10 @@ const PLATFORM = [
 const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
 const TRACES = ["lab/checker", "lab/trace"];
 
-/** The layers, and the layers that each may import. A folder of src/ that is neither a layer nor inside one is a violation. */
+/**
+ * The layers, and the layers that each may import. A folder of src/ that is neither a layer nor inside one is a
+ * violation.
+ */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   raft: ["base"],
@@ -184,8 +187,9 @@ export interface ImportReport {
 }
 
 /**
- * Checks the imports of all TypeScript files in `root`/src, web, test and bench. A file that dependency-cruiser did not read is a violation, and
- * so is a tree without files: with a compiler that it does not know it reads nothing and finds nothing wrong.
+ * Checks the imports of all TypeScript files in `root`/src, web, test and bench. A file that dependency-cruiser did not
+ * read is a violation, and so is a tree without files: with a compiler that it does not know it reads nothing and finds
+ * nothing wrong.
  */
 export async function checkImports(root: string, { cruiser = cruise } = {}): Promise<ImportReport> {
   const files = sourceFiles(root);

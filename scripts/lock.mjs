@@ -1,10 +1,12 @@
-// Writes package-lock.json: `npm run lock` after a change of dependencies in package.json. `npm run lock -- DIRECTORY` does so for another project.
+// Writes package-lock.json: `npm run lock` after a change of dependencies in package.json. `npm run lock -- DIRECTORY`
+// does so for another project.
 //
-// Two things make a plain `npm install` the wrong tool. An old Node makes npm choose older versions, so npm runs under the
-// project's own Node. And a registry mirror may hold the platform packages of one system only; npm then leaves the others out of
-// the lock silently, and every later `npm ci` refuses it. This script names them all, so that the lock serves every system.
-// It also leaves out which Node each package wants: all run under the project's own, but npm may install them with an old one, which
-// would skip the optional packages that want a newer Node, and with them the native half of a tool.
+// Two things make a plain `npm install` the wrong tool. An old Node makes npm choose older versions, so npm runs under
+// the project's own Node. And a registry mirror may hold the platform packages of one system only; npm then leaves the
+// others out of the lock silently, and every later `npm ci` refuses it. This script names them all, so that the lock
+// serves every system. It also leaves out which Node each package wants: all run under the project's own, but npm may
+// install them with an old one, which would skip the optional packages that want a newer Node, and with them the native
+// half of a tool.
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

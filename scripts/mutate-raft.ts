@@ -1,5 +1,5 @@
-// Changes every operator, condition and statement of src/raft, one at a time, and asks the tests and the simulator whether they notice:
-// `npm run mutate:raft -- --help`. test/mutations/README.md explains the survivors.
+// Changes every operator, condition and statement of src/raft, one at a time, and asks the tests and the simulator
+// whether they notice: `npm run mutate:raft -- --help`. test/mutations/README.md explains the survivors.
 import { appendFileSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";

@@ -1,6 +1,6 @@
-// npm runs this after installing the dependencies of a clone, and before packing a git dependency: `npm install git+https://...`.
-// Only the second needs dist/. npm copies a git dependency to a directory of its own, so there the command was typed outside the package.
-// Plain JavaScript for Node 18, because it runs under the user's Node.
+// npm runs this after installing the dependencies of a clone, and before packing a git dependency: `npm install
+// git+https://...`. Only the second needs dist/. npm copies a git dependency to a directory of its own, so there the
+// command was typed outside the package. Plain JavaScript for Node 18, because it runs under the user's Node.
 import { execSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";

@@ -50,7 +50,10 @@ if (leftOut.length > 0) {
   for (const file of leftOut) console.log(`  ${file}`);
 }
 
-/** Returns a directory of stand-ins that fail, so that a quick test can't come to depend on what this machine happens to have. */
+/**
+ * Returns a directory of stand-ins that fail, so that a quick test can't come to depend on what this machine happens to
+ * have.
+ */
 function maskSystemPrograms(): string {
   const directory = path.join(cache, "masked-programs");
   mkdirSync(directory, { recursive: true });

@@ -1,4 +1,5 @@
-// Shrinks the failure of each planted bug, from the first seed that finds it, and prints the result: decisions, replicas, CPU time.
+// Shrinks the failure of each planted bug, from the first seed that finds it, and prints the result: decisions,
+// replicas, CPU time.
 //
 //   node scripts/shrink-bugs.ts [NAME...]               all bugs, or these
 //     --limit SECONDS   at most so long for each (60)      --jobs N          at once (2)

@@ -1,5 +1,5 @@
-// `npm run fix`, the part on the pure folders: the linter and the compiler can't import the list of import-rules.ts, so it is copied into
-// their configurations.
+// `npm run fix`, the part on the pure folders: the linter and the compiler can't import the list of import-rules.ts, so
+// it is copied into their configurations.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { PURE_FOLDERS } from "./import-rules.ts";

@@ -1,4 +1,5 @@
-// bin/keelson, 3700kvstore and run, as a user starts them: from anywhere, through links, with and without the right Node; ended by a signal.
+// bin/keelson, 3700kvstore and run, as a user starts them: from anywhere, through links, with and without the right
+// Node; ended by a signal.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createSocket } from "node:dgram";
@@ -158,7 +159,10 @@ test("a package asks its Node for the version once, and again when that file has
   assert.equal(questionsAfterTwoRuns(), 4);
 });
 
-/** A clone whose Node only says what it was to run, with a bundle that was just made. Gives what `keelson` and `3700kvstore` run in it. */
+/**
+ * A clone whose Node only says what it was to run, with a bundle that was just made. Gives what `keelson` and
+ * `3700kvstore` run in it.
+ */
 function bundledClone(): { readonly clone: string; readonly ran: (clone: string) => readonly string[] } {
   const clone = temporaryDirectory();
   for (const file of ["bin", "3700kvstore", "package-lock.json"])
@@ -260,7 +264,8 @@ test("3700kvstore becomes the replica itself, and a SIGTERM ends it", { timeout:
     replica.stdout.resume();
     replica.stderr.resume();
     replica.kill("SIGTERM");
-    // "close" waits for the pipes: were the launcher a process of its own, the replica behind it would live on and hold them.
+    // "close" waits for the pipes: were the launcher a process of its own, the replica behind it would live on and hold
+    // them.
     const [status, signal] = await once(replica, "close");
     assert.ok(signal === "SIGTERM" || status === 0, `status ${status}, signal ${signal}`);
   } finally {

@@ -110,7 +110,10 @@ test("the main entry loads nothing of keelson/testing or keelson/embedded", () =
   assert.doesNotMatch(sources, /src\/(testing|embedded|db|server|lab\/simulator)\//);
 });
 
-/** Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says against it. Returns the files that it has read. */
+/**
+ * Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says
+ * against it. Returns the files that it has read.
+ */
 function typeCheck(
   texts: readonly string[],
   resolution: { readonly module: string; readonly moduleResolution: string },
@@ -287,7 +290,8 @@ test("publint finds nothing", STATIC, () => {
 });
 
 test("are-the-types-wrong finds nothing", STATIC, () => {
-  // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it fail.
+  // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it
+  // fail.
   const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], ROOT);
   for (const entry of entries) assert.ok(report.includes(`"${entry}"`), `${entry} is not in the report:\n${report}`);
 });

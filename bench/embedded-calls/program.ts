@@ -1,5 +1,5 @@
-// The program of one side of main.ts. It starts its server, reports that server's process id, and makes the calls that it
-// is ordered to make.
+// The program of one side of main.ts. It starts its server, reports that server's process id, and makes the calls that
+// it is ordered to make.
 // Usage: node program.ts DIRECTORY keelson CHECKOUT | DIRECTORY floor | DIRECTORY redis
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";

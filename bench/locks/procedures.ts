@@ -58,8 +58,9 @@ export async function lockOccasionally(side: Side): Promise<readonly number[]> {
 }
 
 /**
- * A holder checks its lock, and is paused before it writes. Its successor gets the lock and writes two keys. Then the first holder
- * continues, and writes one key plainly and one under a guard. The result says which of these stale writes the store accepted.
+ * A holder checks its lock, and is paused before it writes. Its successor gets the lock and writes two keys. Then the
+ * first holder continues, and writes one key plainly and one under a guard. The result says which of these stale writes
+ * the store accepted.
  */
 export async function pauseHolder(side: Side): Promise<{ readonly plain: boolean; readonly guarded: boolean }> {
   const [holder, successor] = await Promise.all([side.worker(0), side.worker(1)]);
@@ -87,8 +88,8 @@ export async function pauseHolder(side: Side): Promise<{ readonly plain: boolean
 }
 
 /**
- * Kills a holder, and returns the seconds until a waiter has each of its locks. That time depends on the last renewal, so the holder
- * acquires its locks spread over one TTL.
+ * Kills a holder, and returns the seconds until a waiter has each of its locks. That time depends on the last renewal,
+ * so the holder acquires its locks spread over one TTL.
  */
 export async function killHolder(side: Side): Promise<readonly number[]> {
   const waiter = await side.worker(0);
@@ -112,7 +113,10 @@ export async function killHolder(side: Side): Promise<readonly number[]> {
   return (await Promise.all(takeOvers)).filter((atMs) => atMs > killedMs).map((atMs) => (atMs - killedMs) / 1000);
 }
 
-/** Servers crash and restart while a lock is held. True if a second worker then gets the lock, and the holder has no sign of a loss. */
+/**
+ * Servers crash and restart while a lock is held. True if a second worker then gets the lock, and the holder has no
+ * sign of a loss.
+ */
 export async function crashServers(side: Side, count: number): Promise<boolean> {
   const [holder, rival] = await Promise.all([side.worker(0), side.worker(1)]);
   const name = randomUUID();

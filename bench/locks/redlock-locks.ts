@@ -1,8 +1,9 @@
-// redlock over independent Redis servers. `using` extends each lock, as redlock's manual shows. The data lives in the first server, so a
-// script there can guard a put by the lock's value.
+// redlock over independent Redis servers. `using` extends each lock, as redlock's manual shows. The data lives in the
+// first server, so a script there can guard a put by the lock's value.
 //
-// Waiters retry here, not inside redlock, which favours redlock in two ways. Its own retries keep the votes of a failed attempt, so a
-// split vote would block all waiters for a TTL. And they count the lock's validity from the first attempt.
+// Waiters retry here, not inside redlock, which favours redlock in two ways. Its own retries keep the votes of a failed
+// attempt, so a split vote would block all waiters for a TTL. And they count the lock's validity from the first
+// attempt.
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";

@@ -9,7 +9,10 @@ export const SERVER_COUNT = 3;
 
 export interface Servers extends AsyncDisposable {
   readonly endpoints: readonly string[];
-  /** Kills `count` servers with SIGKILL, one at a time. Each restarts on its data, and is ready before the next is killed. */
+  /**
+   * Kills `count` servers with SIGKILL, one at a time. Each restarts on its data, and is ready before the next is
+   * killed.
+   */
   crashAndRestart(count: number): Promise<void>;
 }
 

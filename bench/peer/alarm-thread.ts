@@ -1,4 +1,5 @@
-// An alarm that is finer than Node's timers, which count whole milliseconds. It receives a time of `process.hrtime`, and answers at that time.
+// An alarm that is finer than Node's timers, which count whole milliseconds. It receives a time of `process.hrtime`,
+// and answers at that time.
 import { parentPort } from "node:worker_threads";
 
 const neverNotified = new Int32Array(new SharedArrayBuffer(4));

@@ -1,5 +1,6 @@
 // A program that keeps 100 calls in flight through a typed client, and prints their rate and CPU cost.
-// Usage: node client-program.ts keelson|etcd3|nats put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {} without TLS)
+// Usage: node client-program.ts keelson|etcd3|nats put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {}
+// without TLS)
 import type { CallerCertificates } from "../../test/support/wire/certificates.ts";
 import { during, repeat } from "../repeat.ts";
 

@@ -1,4 +1,5 @@
-// The rows that compare the typed client with a peer's, each on its own product: the throughput of one Node program, and its cost per call.
+// The rows that compare the typed client with a peer's, each on its own product: the throughput of one Node program,
+// and its cost per call.
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";

@@ -1,7 +1,9 @@
-// Links between members with the delay of a network, made of the cluster's proxies. The delay needs neither root nor netem.
+// Links between members with the delay of a network, made of the cluster's proxies. The delay needs neither root nor
+// netem.
 //
-// Every chunk is held for half the round trip, in each direction. The proxies share this process with the load generator, so they add
-// a delay of their own that grows with the load. A probe therefore measures the round trip, through a proxy of the same kind.
+// Every chunk is held for half the round trip, in each direction. The proxies share this process with the load
+// generator, so they add a delay of their own that grows with the load. A probe therefore measures the round trip,
+// through a proxy of the same kind.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";

@@ -1,4 +1,5 @@
-// One of the three processes of floor.ts. With the ports of followers it leads. It prints its own port when it is ready.
+// One of the three processes of floor.ts. With the ports of followers it leads. It prints its own port when it is
+// ready.
 // Usage: node floor-program.ts LOG_FILE RECORD_BYTES [PORT...]
 import { once } from "node:events";
 import { constants, openSync, writeSync } from "node:fs";

@@ -1,5 +1,5 @@
-// A gRPC client with minimal cost for the load generator. Requests are encoded in advance, frames are parsed by hand, and the output of one
-// turn of the event loop leaves in one write. It trusts the server, so it is only for measuring.
+// A gRPC client with minimal cost for the load generator. Requests are encoded in advance, frames are parsed by hand,
+// and the output of one turn of the event loop leaves in one write. It trusts the server, so it is only for measuring.
 import net from "node:net";
 import tls from "node:tls";
 import { FLAG, FRAME, PREFACE, readUint32, SETTING } from "../../src/protocol/http2/frames.ts";

@@ -1,4 +1,5 @@
-// The rows of a new cluster: its memory while idle, and after a bulk load its memory, its disk use and the time to restart a member.
+// The rows of a new cluster: its memory while idle, and after a bulk load its memory, its disk use and the time to
+// restart a member.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

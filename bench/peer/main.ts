@@ -1,4 +1,5 @@
-// `npm run bench`: three members of Keelson and three of a peer product on this machine, measured alternately with the same client.
+// `npm run bench`: three members of Keelson and three of a peer product on this machine, measured alternately with the
+// same client.
 import { writeFileSync } from "node:fs";
 import os from "node:os";
 import { parseArgs } from "node:util";

@@ -1,4 +1,5 @@
-// Three NATS servers on 127.0.0.1 with a key-value bucket that is as durable as a cluster of ours: three replicas, and a sync per write.
+// Three NATS servers on 127.0.0.1 with a key-value bucket that is as durable as a cluster of ours: three replicas, and
+// a sync per write.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";

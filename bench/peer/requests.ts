@@ -64,7 +64,9 @@ export function encodeWatch(key: Uint8Array, rangeEnd: Uint8Array = new Uint8Arr
   return request(pb.WatchRequestSchema, { requestUnion: { case: "createRequest", value: { key, rangeEnd } } });
 }
 
-/** Counts the events (field 11) in a watch response. Not decoding them keeps the client's cost low for both products. */
+/**
+ * Counts the events (field 11) in a watch response. Not decoding them keeps the client's cost low for both products.
+ */
 export function eventsIn(watchResponse: Uint8Array): number {
   let events = 0;
   for (let at = 0; at < watchResponse.length; ) {

@@ -27,7 +27,10 @@ export interface Loop {
   ) => void;
 }
 
-/** Connections to all members in turn, at most nine. The leader comes first: otherwise chance would decide how far a lone client's calls go. */
+/**
+ * Connections to all members in turn, at most nine. The leader comes first: otherwise chance would decide how far a
+ * lone client's calls go.
+ */
 export async function connectTo(cluster: Cluster, clients: number): Promise<readonly LeanClient[]> {
   const urls = cluster.clientUrls;
   const leader = await cluster.leader();

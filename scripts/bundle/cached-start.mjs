@@ -1,4 +1,5 @@
-// The entry file of a program that starts from a code cache. main.mjs copies it to NAME.mjs, beside the program NAME.js.
+// The entry file of a program that starts from a code cache. main.mjs copies it to NAME.mjs, beside the program
+// NAME.js.
 //
 // Problem: V8 compiles a function at its first call. Node's compile cache is made before a module runs, so it lacks
 // almost every function, and each start compiles them again.
@@ -89,7 +90,8 @@ function writeCode() {
 
 /**
  * Whether the cache would be created in another user's directory, as when root runs with that user's HOME. The user
- * could not use the new `.cache`. Root's directories, such as /tmp or a mounted volume, are shared by their permissions.
+ * could not use the new `.cache`. Root's directories, such as /tmp or a mounted volume, are shared by their
+ * permissions.
  */
 function isInForeignDirectory() {
   let existing = directory;

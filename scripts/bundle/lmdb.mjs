@@ -1,7 +1,8 @@
 // The bundles' own copy of lmdb's JavaScript.
 //
-// lmdb and its dependency msgpackr-extract have install scripts, and pnpm refuses to install those by default. The scripts
-// only compile code for systems without a prebuilt binary. So the package depends on the binaries, which have no script.
+// lmdb and its dependency msgpackr-extract have install scripts, and pnpm refuses to install those by default. The
+// scripts only compile code for systems without a prebuilt binary. So the package depends on the binaries, which have
+// no script.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build } from "esbuild";

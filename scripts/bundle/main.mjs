@@ -36,8 +36,8 @@ const OPTIONS = {
 };
 
 /**
- * protobuf's `fromJson` imports the schemas of Any and Struct, which our API doesn't use. This makes them lazy, as proto/buf.gen.yaml does for
- * ours. It saves about 25 ms of CPU, 6 % of a member's start.
+ * protobuf's `fromJson` imports the schemas of Any and Struct, which our API doesn't use. This makes them lazy, as
+ * proto/buf.gen.yaml does for ours. It saves about 25 ms of CPU, 6 % of a member's start.
  */
 const lazyWellKnownTypes = {
   name: "lazy-well-known-types",
@@ -49,7 +49,10 @@ const lazyWellKnownTypes = {
   },
 };
 
-/** prom-client's index also loads its Pushgateway and its cluster mode, and with them node:https and node:cluster. A member uses neither. */
+/**
+ * prom-client's index also loads its Pushgateway and its cluster mode, and with them node:https and node:cluster. A
+ * member uses neither.
+ */
 const withoutUnusedMetricsCode = {
   name: "without-unused-metrics-code",
   setup({ onLoad }) {
@@ -57,7 +60,9 @@ const withoutUnusedMetricsCode = {
   },
 };
 
-/** The entry points that other programs import. One build, so that they share one copy of the client and its classes. */
+/**
+ * The entry points that other programs import. One build, so that they share one copy of the client and its classes.
+ */
 async function bundleLibrary(directory) {
   const entryPoints = [
     "src/index.ts",
@@ -99,9 +104,9 @@ const MODULES = {
 };
 
 /**
- * The programs whose start matters most. Each is one script, which cached-start.mjs runs. `serve` isn't among them: as a
- * script, a member under full load is about a tenth slower. The path of keelson-member.mjs is fixed: after an upgrade, running
- * programs of older releases start it.
+ * The programs whose start matters most. Each is one script, which cached-start.mjs runs. `serve` isn't among them: as
+ * a script, a member under full load is about a tenth slower. The path of keelson-member.mjs is fixed: after an
+ * upgrade, running programs of older releases start it.
  */
 const SCRIPTS = {
   "keelson-keys": { entry: "src/cli/main.ts", commands: ["get", "put", "del", "txn"] },
@@ -149,7 +154,10 @@ async function bundlePrograms(directory) {
   return [...results, await bundleLmdb(directory, { root })];
 }
 
-/** esbuild leaves other characters in comments and regular expressions. For a single one, V8 keeps the whole source with two bytes per character. */
+/**
+ * esbuild leaves other characters in comments and regular expressions. For a single one, V8 keeps the whole source with
+ * two bytes per character.
+ */
 function inAscii(code) {
   return code.replaceAll(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

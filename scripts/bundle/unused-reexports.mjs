@@ -2,8 +2,8 @@
 import path from "node:path";
 
 /**
- * Leaves out a file that an index re-exports, if none of its exports is used. esbuild would keep it for its possible side effects:
- * `keelson/testing` would load the JSON gateway with ws, and the scenario files with zod.
+ * Leaves out a file that an index re-exports, if none of its exports is used. esbuild would keep it for its possible
+ * side effects: `keelson/testing` would load the JSON gateway with ws, and the scenario files with zod.
  * @type {import("esbuild").Plugin}
  */
 export const withoutUnusedReexports = {

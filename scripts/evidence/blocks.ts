@@ -1,7 +1,8 @@
 // The generated blocks of a page, and the results that they are written from.
 //
-// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until all parts that it needs
-// have a result. Every page also has the block `commands`, which lists each part's command, duration, commit and hardware.
+// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until all parts that it
+// needs have a result. Every page also has the block `commands`, which lists each part's command, duration, commit and
+// hardware.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 

@@ -75,7 +75,9 @@ function availabilityLosses(keelson: Tabulated, etcd: Tabulated): Loss[] {
   });
 }
 
-/** Compares two results, or two counts such as "2 (5) of 80": 2 failed calls, and 5 more during a failover or an alarm. */
+/**
+ * Compares two results, or two counts such as "2 (5) of 80": 2 failed calls, and 5 more during a failover or an alarm.
+ */
 function isLessAvailable(own: string, peer: string): boolean {
   if (own === "FAILED") return peer === "passed";
   const total = (cell: string): number => numberIn(cell) + numberIn(cell.split("(")[1] ?? "0");

@@ -113,7 +113,10 @@ function applicationBugs({ programs }: ReliabilityResults): string[] {
   ];
 }
 
-/** Returns the first group of a pattern. The pattern must match exactly once, because progress lines resemble the summary. */
+/**
+ * Returns the first group of a pattern. The pattern must match exactly once, because progress lines resemble the
+ * summary.
+ */
 function find({ command, stdout }: Printed, pattern: RegExp): string {
   const [match, ...others] = stdout.matchAll(new RegExp(pattern, "gm"));
   assert(others.length === 0, `${command} printed ${pattern} more than once`);

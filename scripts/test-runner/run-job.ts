@@ -101,7 +101,9 @@ class Tally {
     }
   }
 
-  /** A file's path is the name of its suite in a shared process, and Node's name for a file that fails outside a test. */
+  /**
+   * A file's path is the name of its suite in a shared process, and Node's name for a file that fails outside a test.
+   */
   #placeOf(names: readonly string[]): Omit<Finding, "reason"> {
     const file = this.#job.files.find((one) => one === names[0]);
     return { file: file ?? this.#job.name, test: names.slice(file === undefined ? 0 : 1).join(" > ") || WHOLE_FILE };

@@ -9,7 +9,8 @@
 //    such as two flags that exclude each other, throw ConfigError. Lower layers throw their own kinds of UsageError.
 // 4. Set `process.exitCode`, because `process.exit` can cut the output short. 0 is success, 1 a failed job or a system
 //    error such as a full disk, 2 a UsageError, and 3 a bug in Keelson.
-// 5. Write results to stdout, and progress and warnings to stderr. A closed stdout exits the process, unless the command
+// 5. Write results to stdout, and progress and warnings to stderr. A closed stdout exits the process, unless the
+//    command
 //    opts out (closed-output.ts).
 import { CommanderError } from "commander";
 import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts";

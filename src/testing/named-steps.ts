@@ -1,7 +1,7 @@
 // The steps that concern what an error names: a key, an id or a number.
 //
-// Problem: "sessions/7 exists after its logout" names a key with hundreds of steps. The deletion may be far from the end,
-// because an app revived the key, and all apps kept writing it.
+// Problem: "sessions/7 exists after its logout" names a key with hundreds of steps. The deletion may be far from the
+// end, because an app revived the key, and all apps kept writing it.
 //
 // Idea: keep the last write, the last one that overwrote another unseen, the last one that failed, and the last of each
 // app and method. Each comes with the write after it, and with the reads before both.

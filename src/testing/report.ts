@@ -56,7 +56,9 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
   return new Error(textOf(lines), failure && { cause: failure.error });
 }
 
-/** A line for the step of each run. A call that began earlier may end differently as a result, so beginnings go first. */
+/**
+ * A line for the step of each run. A call that began earlier may end differently as a result, so beginnings go first.
+ */
 export function firstDifference(first: Outcome, second: Outcome): readonly string[] | undefined {
   const beginning = (step?: Step): string => `${step?.atMs} ${step?.process} ${step?.text}`;
   let found: { atMs: number; steps: (Step | undefined)[] } | undefined;

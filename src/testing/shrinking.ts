@@ -10,8 +10,8 @@ const VARIATIONS = { calm: 6, perKind: 2 };
 const EVENTS_MAX = 4_000_000;
 
 /**
- * Any fault moves all later events, so a plain race seems to need the fault that happened to line it up. Runs with other
- * timings and no fault therefore come first. If several faults remain, runs with a single kind may need fewer.
+ * Any fault moves all later events, so a plain race seems to need the fault that happened to line it up. Runs with
+ * other timings and no fault therefore come first. If several faults remain, runs with a single kind may need fewer.
  */
 export async function shrink(failed: Outcome, unlimited: Run): Promise<Outcome> {
   if (faultCountOf(failed) === 0) return failed;

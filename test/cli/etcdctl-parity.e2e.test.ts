@@ -1,4 +1,5 @@
-// keelson get, put, del, txn, lease, member, ... print what etcdctl prints, byte for byte: on the same member of etcd, and on our own.
+// keelson get, put, del, txn, lease, member, ... print what etcdctl prints, byte for byte: on the same member of etcd,
+// and on our own.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { after, before, describe, test } from "node:test";

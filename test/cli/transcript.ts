@@ -17,8 +17,8 @@ export interface Entry {
 }
 
 /**
- * Runs the whole script. Leases, whose ids are drawn by the member, become L1, L2 ...; what is left of their time becomes "left", and
- * Raft's term T.
+ * Runs the whole script. Leases, whose ids are drawn by the member, become L1, L2 ...; what is left of their time
+ * becomes "left", and Raft's term T.
  */
 export async function transcript(
   program: Program,

@@ -1,4 +1,5 @@
-// The grammar of `keelson txn` beside etcdctl's, on generated lines. A stand-in for a member records what etcdctl sends.
+// The grammar of `keelson txn` beside etcdctl's, on generated lines. A stand-in for a member records what etcdctl
+// sends.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http2";

@@ -1,4 +1,5 @@
-// The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a warning.
+// The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a
+// warning.
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { after, afterEach, describe, mock, test } from "node:test";

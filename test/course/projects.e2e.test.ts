@@ -1,4 +1,5 @@
-// A student's project, started as the course says: `python ./run CONFIG`, with commands whose paths are relative to the project.
+// A student's project, started as the course says: `python ./run CONFIG`, with commands whose paths are relative to the
+// project.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
-// The real course replica under the real runner, in virtual time: the 17 configs, and worlds that are harsher than they.
+// The real course replica under the real runner, in virtual time: the 17 configs, and worlds that are harsher than
+// they.
 //
 //   KEELSON_SEED=17       runs one seed of each
 //   KEELSON_SEEDS=1..500  runs a range instead of the default ones
@@ -62,7 +63,10 @@ for (const [what, kills] of [
   });
 }
 
-/** A config of the course, judged as on its page. A perfect system fails "gets generated" now and then, as the page explains. */
+/**
+ * A config of the course, judged as on its page. A perfect system fails "gets generated" now and then, as the page
+ * explains.
+ */
 function judgeConfig({ name, drops, tests }: CourseConfig, result: RunResult): void {
   assert.deepEqual(
     failedChecks(result).filter((check) => !check.startsWith("gets generated")),

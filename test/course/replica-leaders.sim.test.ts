@@ -264,7 +264,8 @@ test("a proof that a leader asked for before a put was committed does not count 
   cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
   for (const MID of ["first", "second"]) cluster.put(leader, { key: MID, value: "1", MID });
   cluster.run(300);
-  // The first put is committed. The lease has expired, so its answer needs a proof, for which the leader now asks two followers.
+  // The first put is committed. The lease has expired, so its answer needs a proof, for which the leader now asks two
+  // followers.
   cluster.release(({ matchIndex }) => matchIndex === first);
   // They confirm it, and acknowledge the second put. Both messages wait in the socket of the paused leader.
   cluster.pause(leader);

@@ -2,7 +2,8 @@
 //
 //   node test/deploy/build-image.ts DIRECTORY     writes DIRECTORY/root and DIRECTORY/image.json, unless DIRECTORY exists
 //
-// No registry of images is needed: the base image is made of this machine's files, and has the layout of the official Node image.
+// No registry of images is needed: the base image is made of this machine's files, and has the layout of the official
+// Node image.
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -61,7 +62,8 @@ function buildBase(): void {
   run("ln", "--symbolic", "../lib/node_modules/npm/bin/npm-cli.js", path.join(base, "usr/local/bin/npm"));
   run("mkdir", "--mode=1777", path.join(base, "tmp"));
 
-  // npm finds the locked packages in this machine's cache. For one that is missing, it uses the registry as this machine does.
+  // npm finds the locked packages in this machine's cache. For one that is missing, it uses the registry as this
+  // machine does.
   const env = [
     "PATH=/usr/local/bin:/usr/bin:/bin",
     "npm_config_cache=/npm-cache",

@@ -1,4 +1,5 @@
-// deploy/compose.yaml. Compose resolves the file, and the test stands in for the engine: it runs the resolved services in network namespaces.
+// deploy/compose.yaml. Compose resolves the file, and the test stands in for the engine: it runs the resolved services
+// in network namespaces.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -148,7 +149,10 @@ class Project implements AsyncDisposable {
     return (await this.#image.run({ ...this.#memberOptions(name), entrypoint })).status === 0;
   }
 
-  /** Runs `keelson` as in a member's container. It retries, because a leader may change; the commands here are idempotent. */
+  /**
+   * Runs `keelson` as in a member's container. It retries, because a leader may change; the commands here are
+   * idempotent.
+   */
   exec(name: Member, args: readonly string[]): Promise<string> {
     return eventually(`keelson ${args.join(" ")} succeeds`, async () => {
       const { status, stdout, stderr } = await this.#image.run({ ...this.#memberOptions(name), args });

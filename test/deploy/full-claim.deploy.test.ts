@@ -25,7 +25,9 @@ test("--make-room deletes the oldest snapshots, and none if that can't help", {
   await grow("a");
   await runKeelson(["snapshot", "save", earlier], { env });
 
-  /** Saves onto a disk with three earlier snapshots, and room for half of another. Resolves with the years of the files. */
+  /**
+   * Saves onto a disk with three earlier snapshots, and room for half of another. Resolves with the years of the files.
+   */
   const saveOnFullDisk = async () => {
     const script = `
       mount -t tmpfs -o size=${Math.round(3.5 * statSync(earlier).size)} tmpfs "$1"

@@ -1,7 +1,7 @@
 // The image of deploy/Containerfile, and containers of it without a container engine.
 //
-// A container has its own mount, PID and IPC namespaces, a read-only root, no capabilities, and no way to gain any. It has no seccomp filter.
-// It is killed when the test's process exits.
+// A container has its own mount, PID and IPC namespaces, a read-only root, no capabilities, and no way to gain any. It
+// has no seccomp filter. It is killed when the test's process exits.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -66,8 +66,8 @@ export function skipWithoutImage(): string | false {
 let building: Promise<Image> | undefined;
 
 /**
- * Builds the image, unless one was built from the same sources. Test files that run at the same time wait for one build.
- * With KEELSON_IMAGE_TAG, the image is built once per value, whatever changes afterwards.
+ * Builds the image, unless one was built from the same sources. Test files that run at the same time wait for one
+ * build. With KEELSON_IMAGE_TAG, the image is built once per value, whatever changes afterwards.
  */
 export function buildImage(): Promise<Image> {
   building ??= build();
@@ -149,8 +149,8 @@ export class Image {
   }
 
   /**
-   * The words that run a container. Their process exits with the container's status, and SIGKILL ends both. Other signals must go to its only
-   * child, the container's PID 1: `Container` does that.
+   * The words that run a container. Their process exits with the container's status, and SIGKILL ends both. Other
+   * signals must go to its only child, the container's PID 1: `Container` does that.
    */
   command(options: ContainerOptions = {}): readonly [string, ...string[]] {
     const { config } = this;
@@ -167,14 +167,18 @@ export class Image {
       ...["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--clear-groups", "--no-new-privs"],
       "--pdeathsig=KILL",
       ...["env", "--ignore-environment", ...env],
-      // The image has no program that drops privileges, so the root is changed after that. A user namespace permits it, until the next exec.
+      // The image has no program that drops privileges, so the root is changed after that. A user namespace permits it,
+      // until the next exec.
       ...[findProgram("unshare") ?? "unshare", "--map-current-user", "--root=.", `--wd=${workingDirectory}`],
       ...(options.entrypoint ?? config.entrypoint),
       ...args,
     ];
   }
 
-  /** Mounts the container's root, enters it, and runs its arguments. An overlay takes the mount points that the image lacks. */
+  /**
+   * Mounts the container's root, enters it, and runs its arguments. An overlay takes the mount points that the image
+   * lacks.
+   */
   #setupScript({ mounts = [], network, cgroup }: ContainerOptions): string {
     const devices = ["null", "zero", "random", "urandom"].map((name) => `/dev/${name}`);
     const ofCgroup = cgroup === undefined ? [] : [{ source: cgroup, target: cgroup, readOnly: true }];

@@ -68,7 +68,10 @@ class Service implements AsyncDisposable {
     }
   }
 
-  /** Every heartbeat that was written, oldest first. Opens a majority of the data directories, so the service must have stopped. */
+  /**
+   * Every heartbeat that was written, oldest first. Opens a majority of the data directories, so the service must have
+   * stopped.
+   */
   async storedHeartbeats(): Promise<readonly Heartbeat[]> {
     const cluster = Object.fromEntries(NAMES.map((name) => [name, `127.0.0.1:${this.#portOf(name) + 1}`]));
     const flags = { "log-level": "error" }; // no warnings about the absent member

@@ -1,5 +1,6 @@
 // Runs the code blocks of the operator's pages as they are written, on machines with the pages' own addresses.
-// A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or excused.
+// A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or
+// excused.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";

@@ -1,4 +1,5 @@
-// Follows docs/operate/production.md from top to bottom, and then checks that the cluster survives a lost disk and can be restored.
+// Follows docs/operate/production.md from top to bottom, and then checks that the cluster survives a lost disk and can
+// be restored.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";

@@ -1,4 +1,5 @@
-// The moments at which the package's programs fill their code cache. test/scripts/cached-start.e2e.test.ts tests the cache.
+// The moments at which the package's programs fill their code cache. test/scripts/cached-start.e2e.test.ts tests the
+// cache.
 import assert from "node:assert/strict";
 import { cpSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";

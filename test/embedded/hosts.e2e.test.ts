@@ -69,7 +69,10 @@ class Service {
     await Promise.all(names.map(grows));
   }
 
-  /** `kill -9` of the program, and of its member, too, as when a container is killed. Resolves when the member has exited. */
+  /**
+   * `kill -9` of the program, and of its member, too, as when a container is killed. Resolves when the member has
+   * exited.
+   */
   async kill(name: Name, { withMember }: { readonly withMember: boolean }): Promise<void> {
     const [member = assert.fail("no member")] = childrenOf(this.copy(name).pid);
     if (withMember) process.kill(member, "SIGKILL");

@@ -1,5 +1,5 @@
-// The tests of keelson/embedded in the installed package: package managers, module systems and bundlers. They are part of
-// test/package.e2e.test.ts, because only one file of a tier may pack the package.
+// The tests of keelson/embedded in the installed package: package managers, module systems and bundlers. They are part
+// of test/package.e2e.test.ts, because only one file of a tier may pack the package.
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,5 @@
-// A project that has the package's bundles, without the time that packing and installing take. installed.ts tests the real installation.
+// A project that has the package's bundles, without the time that packing and installing take. installed.ts tests the
+// real installation.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";

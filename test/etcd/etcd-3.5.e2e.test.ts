@@ -1,4 +1,5 @@
-// Some of the tests against etcd once more, with etcd 3.5. They start the etcd and the etcdctl that come first on the PATH: here those of 3.5.
+// Some of the tests against etcd once more, with etcd 3.5. They start the etcd and the etcdctl that come first on the
+// PATH: here those of 3.5.
 import path from "node:path";
 import { describe } from "node:test";
 import { ETCD_35, skipWithoutEtcd35 } from "../support/system-programs.ts";

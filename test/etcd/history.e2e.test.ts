@@ -1,4 +1,5 @@
-// `client.history` with etcd, for a user without the role root: complete, or refused by versions that never say that it is.
+// `client.history` with etcd, for a user without the role root: complete, or refused by versions that never say that it
+// is.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";

@@ -1,4 +1,5 @@
-// Requests of probes, proxies and hand-written clients. Each test runs against Keelson, and against etcd 3.5 as a control.
+// Requests of probes, proxies and hand-written clients. Each test runs against Keelson, and against etcd 3.5 as a
+// control.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";

@@ -1,4 +1,5 @@
-// Generated spellings of flags, variables and files: if etcd starts with them, Keelson accepts them and reads the same values.
+// Generated spellings of flags, variables and files: if etcd starts with them, Keelson accepts them and reads the same
+// values.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

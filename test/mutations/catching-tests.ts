@@ -1,7 +1,7 @@
 // The tests that catch the planted bugs that random seeds find rarely, or only at a high cost.
 //
-// The sim tier plants each of these bugs and requires its test to fail. It hunts all other bugs with random seeds. A test
-// in this list stages its situation, so that no random draw decides whether it fails.
+// The sim tier plants each of these bugs and requires its test to fail. It hunts all other bugs with random seeds. A
+// test in this list stages its situation, so that no random draw decides whether it fails.
 import type { TestName } from "./tests-against-patches.ts";
 
 /** By file, the name of the test that catches each bug. */

@@ -18,7 +18,9 @@ import { assertCatches } from "./tests-against-patches.ts";
 const SEEDS_MAX: Readonly<Record<System, number>> = { core: 5000, members: 2000, join: 2000, full: 1000 };
 /** The seeds that run with each harmless change. */
 const CONTROL_SEEDS: Readonly<Record<System, number>> = { core: 20, members: 4, join: 4, full: 4 };
-/** An unlucky hunt on a slow machine must not time out. With Infinity, Node would apply the runner's shorter default. */
+/**
+ * An unlucky hunt on a slow machine must not time out. With Infinity, Node would apply the runner's shorter default.
+ */
 const HUNT_MS_MAX = 1_800_000;
 
 /** Declares a test for each planted bug and each harmless change of this system. */

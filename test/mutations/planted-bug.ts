@@ -47,7 +47,8 @@ export interface Control extends Mutation {
 }
 
 /**
- * The third of the list to leave out while tuning faults and oracles, and to run at the end: 1, 4, 7, ... and 103, 106, ...
+ * The third of the list to leave out while tuning faults and oracles, and to run at the end: 1, 4, 7, ... and 103, 106,
+ * ...
  */
 export function isHeldBack({ number }: PlantedBug): boolean {
   return number % 3 === 1;

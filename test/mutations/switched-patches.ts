@@ -1,7 +1,8 @@
 // Plants many bugs into one copy of the source, behind a switch that selects one of them ("mutant schemata").
 //
 // Most bugs are found within three seeds, but a new worker needs several times longer to load and optimize the
-// simulator than to run those. With a switch, one worker hunts all of them. Each patched function gets one body per bug:
+// simulator than to run those. With a switch, one worker hunts all of them. Each patched function gets one body per
+// bug:
 //
 //   function isQuorum(votes) {
 //     if (globalThis.keelsonPlantedBug === 17) { the body with the patches of bug 17 }

@@ -1,4 +1,5 @@
-// Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts lists the files.
+// Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts
+// lists the files.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {

@@ -2,7 +2,8 @@
 //
 //   node test/releases/record.ts [--programs] [COMMIT...]     all releases unless given; --programs: only the transcripts
 //
-// Descriptions and transcripts come out the same each time. Stored files don't, so they are written only if the release has none yet.
+// Descriptions and transcripts come out the same each time. Stored files don't, so they are written only if the release
+// has none yet.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";

@@ -1,4 +1,5 @@
-// The routes that a running member serves, as facts: "client GET: /health", "client gRPC: /etcdserverpb.KV/Put", "peer GET: /version".
+// The routes that a running member serves, as facts: "client GET: /health", "client gRPC: /etcdserverpb.KV/Put", "peer
+// GET: /version".
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
@@ -10,7 +11,10 @@ const UNIMPLEMENTED = 12;
 /** No JSON and no protobuf: a route that exists refuses it, and does nothing. */
 const GARBAGE = Uint8Array.of(0xff);
 
-/** Routes that a checkout might serve: the methods of its services, and every path in its sources under each prefix of the gateway. */
+/**
+ * Routes that a checkout might serve: the methods of its services, and every path in its sources under each prefix of
+ * the gateway.
+ */
 export async function candidateRoutes(checkout: string): Promise<readonly string[]> {
   const proto = existsSync(join(checkout, "src/api")) ? "api/proto/index.ts" : "protocol/etcd/proto/index.ts";
   const api = Object.values(await importFrom<Record<string, Partial<DescService>>>(checkout, proto));

@@ -54,7 +54,10 @@ export interface RepairAnswers {
   readonly recordedAtMs: number;
 }
 
-/** Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never reaches a member. */
+/**
+ * Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never
+ * reaches a member.
+ */
 export const PEER_URLS = { first: "http://127.91.5.1:23801", second: "http://127.91.5.2:23801" } as const;
 
 /** The peer URL of a member in the cluster that wrote `forked` and `repaired`. Only the recorder listens on it. */
@@ -75,7 +78,10 @@ export function jwtFlag(directory: string): string {
   return `--auth-token=jwt,sign-method=HS256,priv-key=${path.join(directory, "jwt.key")},ttl=876000h`;
 }
 
-/** A member on the data directory of this name, with a free client port. It listens for peers on a free port unless `flags` name one. */
+/**
+ * A member on the data directory of this name, with a free client port. It listens for peers on a free port unless
+ * `flags` name one.
+ */
 export async function memberOn(
   name: string,
   { directory, flags }: { readonly directory: string; readonly flags: readonly string[] },
@@ -135,7 +141,10 @@ export function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** The term, vote and log positions in the state of a course's replica. The bytes of its commands differ between releases. */
+/**
+ * The term, vote and log positions in the state of a course's replica. The bytes of its commands differ between
+ * releases.
+ */
 export function outlineOf({ restored: { hardState, entries = [] } }: Pick<StateFile, "restored">): string {
   const log = entries.map(({ index, term, type }) => `${index}/${term} ${type}`).join(", ");
   return `term ${hardState?.currentTerm}, vote ${hardState?.votedFor}, commit ${hardState?.commitIndex}: ${log}`;

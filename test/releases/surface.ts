@@ -1,5 +1,6 @@
-// The surface of a checkout, as facts of the form "subject: item": exports, programs, commands, flags, settings and environment variables.
-// A release's promise is that all its facts are among today's. Routes are in routes.ts, types in declarations.ts.
+// The surface of a checkout, as facts of the form "subject: item": exports, programs, commands, flags, settings and
+// environment variables. A release's promise is that all its facts are among today's. Routes are in routes.ts, types in
+// declarations.ts.
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -82,7 +83,10 @@ async function commandLineOf(checkout: string): Promise<readonly string[]> {
   return facts;
 }
 
-/** The program loads only the command that its arguments name. So it is run with these words, up to where it would parse them. */
+/**
+ * The program loads only the command that its arguments name. So it is run with these words, up to where it would parse
+ * them.
+ */
 async function loadCommand(checkout: string, words: readonly string[]): Promise<Command> {
   const parse = mock.method(Command.prototype, "parseAsync", async () => {});
   const listen = mock.method(process.stdout, "on", () => {});
@@ -121,7 +125,9 @@ function factsOf(command: Command, name: string): readonly string[] {
 
 type Environment = Readonly<Record<string, string>>;
 
-/** The flags of `serve`, which commander doesn't see. Each is tried on the command line, as a variable, and in a file. */
+/**
+ * The flags of `serve`, which commander doesn't see. Each is tried on the command line, as a variable, and in a file.
+ */
 async function settingsOf(checkout: string): Promise<readonly string[]> {
   const [{ FLAG_NAMES }, { UNSUPPORTED_FLAGS }, { gatherSettings }] = await Promise.all([
     importFrom<typeof import("../../src/server/config/flags.ts")>(checkout, "server/config/flags.ts"),

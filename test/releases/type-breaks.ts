@@ -1,8 +1,9 @@
-// The differences between two releases' declarations that can stop an old program from compiling. The compiler judges assignability.
+// The differences between two releases' declarations that can stop an old program from compiling. The compiler judges
+// assignability.
 //
-// A program reads what it gets, so today's type must be assignable to the earlier one. It also builds values of any exported type that is
-// not a class, so there the earlier type must be assignable to today's. Assignability misses two breaks, which are checked besides: an
-// optional field that is gone, and a parameter that is gone.
+// A program reads what it gets, so today's type must be assignable to the earlier one. It also builds values of any
+// exported type that is not a class, so there the earlier type must be assignable to today's. Assignability misses two
+// breaks, which are checked besides: an optional field that is gone, and a parameter that is gone.
 import ts from "typescript";
 import { pairExports, type TypePair } from "./type-pairs.ts";
 
@@ -60,7 +61,10 @@ function* losses(
   }
 }
 
-/** The types inside a type, by their paths: its own fields, its parameters and result, and the arguments of a library's generic type. */
+/**
+ * The types inside a type, by their paths: its own fields, its parameters and result, and the arguments of a library's
+ * generic type.
+ */
 function partsOf(checker: ts.TypeChecker, type: ts.Type): ReadonlyMap<string, ts.Type> {
   const parts = new Map<string, ts.Type>();
   if (libraryOf(type) !== undefined || checker.isTupleType(type)) {

@@ -1,7 +1,7 @@
 // Pairs each export of an earlier release with today's, as types of one program that the compiler can compare.
 //
-// An old program that names `Connection` gets today's class. So the earlier declarations are rewritten to refer to today's exported types,
-// and each difference shows once, at the export that has it:
+// An old program that names `Connection` gets today's class. So the earlier declarations are rewritten to refer to
+// today's exported types, and each difference shows once, at the export that has it:
 //
 //   export class Lock$earlier { ... connection: Connection ... }
 //   import { Lock } from "later"; export { Lock };
@@ -37,7 +37,10 @@ interface Export {
   readonly symbol: ts.Symbol;
 }
 
-/** Pairs the exports of two texts of declarations. Throws if a text doesn't compile: its types would be `any`, which fits everything. */
+/**
+ * Pairs the exports of two texts of declarations. Throws if a text doesn't compile: its types would be `any`, which
+ * fits everything.
+ */
 export function pairExports(texts: { readonly earlier: string; readonly later: string }): PairedExports {
   const errors = [texts.earlier, texts.later].flatMap(errorsIn);
   if (errors.length > 0) throw new Error(`the declarations don't compile: ${errors.join("; ")}`);
@@ -65,8 +68,9 @@ function firstFileOf(program: ts.Program): ts.SourceFile | undefined {
 }
 
 /**
- * The declarations with modules named after `side`, in a form that is compared strictly and by structure. Private members would make two
- * copies of a class differ. Methods and constructors become fields, because the compiler lets their parameters narrow.
+ * The declarations with modules named after `side`, in a form that is compared strictly and by structure. Private
+ * members would make two copies of a class differ. Methods and constructors become fields, because the compiler lets
+ * their parameters narrow.
  */
 function structural(text: string, side: string): string {
   const file = ts.createSourceFile("", text.replaceAll('"keelson', `"${side}`), ts.ScriptTarget.Latest, true);

@@ -7,7 +7,10 @@ import { declarationsOf } from "./declarations.ts";
 import { fixtureOf, RELEASES, type Release } from "./releases.ts";
 import { typeBreaks } from "./type-breaks.ts";
 
-/** The differences that remain, with their reasons. All of them are between two releases, so today's types can match only one. */
+/**
+ * The differences that remain, with their reasons. All of them are between two releases, so today's types can match
+ * only one.
+ */
 const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   d036a0c: [
     // Lists that grew. Only an exhaustive `switch` notices.
@@ -28,7 +31,8 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
     // It also admits "RestoredError", the name of a later subclass. It still narrows a union of errors.
     // The later releases declare `string`, which lets a program's subclass rename it. No type allows both.
     "keelson CompactedError.name has another type",
-    // The raw streams were those of grpc-js. They are Node streams with the same events, and `endpoint` is only for `moveOn`.
+    // The raw streams were those of grpc-js. They are Node streams with the same events, and `endpoint` is only for
+    // `moveOn`.
     ...["answers", "duplex", "moveOn"].map((method) => `keelson Connection.${method} has another type`),
     ...["client", "close", "reach"].map((field) => `keelson Connection.duplex()<1>.endpoint.${field} is gone`),
   ],

@@ -86,7 +86,9 @@ test("a file that dependency-cruiser did not read is a violation", async () => {
   assert.equal(violations.filter((violation) => violation.startsWith("unread: ")).length, Object.keys(SOUND).length);
 });
 
-/** Lints a new tree with the rules of this project. Returns one line for each finding: the rule, the file, the message. */
+/**
+ * Lints a new tree with the rules of this project. Returns one line for each finding: the rule, the file, the message.
+ */
 function lintTree(files: Readonly<Record<string, string>>): string {
   const tree = treeOf(files);
   for (const name of ["biome.json", "scripts/lint"])

@@ -1,4 +1,5 @@
-// A TCP proxy that tests can hold or cut, like a cable. Holding it imitates a process that hangs, which accepts connections and sends nothing.
+// A TCP proxy that tests can hold or cut, like a cable. Holding it imitates a process that hangs, which accepts
+// connections and sends nothing.
 import assert from "node:assert/strict";
 import net from "node:net";
 import { createServer, type TlsOptions } from "node:tls";
@@ -69,7 +70,10 @@ export class Cable implements AsyncDisposable {
     for (const socket of [...this.#pairs].flat()) socket.pause();
   }
 
-  /** Discards the bytes of the existing connections. With `resets`, a connection is reset when the client next sends on it. */
+  /**
+   * Discards the bytes of the existing connections. With `resets`, a connection is reset when the client next sends on
+   * it.
+   */
   swallow({ resets = false } = {}): void {
     for (const [near, far] of this.#pairs) {
       far.pause();

@@ -2,12 +2,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../src/base/index.ts";
 
-/** Far more than anything takes on a loaded machine, and less than the runner's timeout, which can't name the condition. */
+/**
+ * Far more than anything takes on a loaded machine, and less than the runner's timeout, which can't name the condition.
+ */
 const TIMEOUT_MS = 120_000;
 const INTERVAL_MS = { min: 5, max: 100 };
 
 /**
- * Calls `attempt` until it neither throws nor returns `false`, and returns its result. Any other result, `undefined` too, is a success.
+ * Calls `attempt` until it neither throws nor returns `false`, and returns its result. Any other result, `undefined`
+ * too, is a success.
  *
  *     await eventually("the message arrives", () => received.length > 0);
  *     const { member } = await eventually("a learner is added", () => client.cluster.add(urls));
@@ -30,7 +33,8 @@ export async function eventually<T>(
     }
     const elapsedMs = performance.now() - began;
     if (elapsedMs >= timeoutMs) break;
-    // By default a short wait ends promptly, and a long one takes little processor time from the processes that it waits for.
+    // By default a short wait ends promptly, and a long one takes little processor time from the processes that it
+    // waits for.
     await delay(intervalMs ?? Math.min(Math.max(elapsedMs / 10, INTERVAL_MS.min), INTERVAL_MS.max));
   }
   const lastError = cause === undefined ? "" : `; last error: ${messageOf(cause)}`;

@@ -1,4 +1,5 @@
-// Golden files: expected text that is reviewed like code. After an intended change, `npm run golden` rewrites all of them.
+// Golden files: expected text that is reviewed like code. After an intended change, `npm run golden` rewrites all of
+// them.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 

@@ -15,7 +15,10 @@ const PAGE_BYTES = 16_384;
 const DATAGRAM_BYTES_MAX = 9216;
 const LINUX_FILES = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 
-/** Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in node_modules are ours. */
+/**
+ * Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in
+ * node_modules are ours.
+ */
 const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/lmdb\/index\.cjs$|\/scripts\/(setup|install-node)\.mjs$/;
 /** lmdb by its name, as the bundles' copy, or as ES modules. */
 const LMDB = /^lmdb$|\/lmdb\/(index\.cjs|node-index\.js)$/;

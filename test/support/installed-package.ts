@@ -53,8 +53,8 @@ export function exportedNames(entry: string): string[] {
 }
 
 /**
- * Installs the package into `project` until the process exits, and returns the path of its tarball. Packing rewrites dist/ in the clone,
- * so only one test file of each tier may call this.
+ * Installs the package into `project` until the process exits, and returns the path of its tarball. Packing rewrites
+ * dist/ in the clone, so only one test file of each tier may call this.
  */
 export function installPackage(): string {
   run("npm", ["pack", "--pack-destination", workshop], ROOT);

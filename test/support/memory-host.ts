@@ -41,7 +41,10 @@ export interface MemoryHostOptions extends Omit<ApiServerOptions, "host" | "memb
 
 const TOKEN = "memory";
 
-/** The defaults of `keelson serve`, but for quicker heartbeats. An election timeout counts ticks, so a stalled process starts no election. */
+/**
+ * The defaults of `keelson serve`, but for quicker heartbeats. An election timeout counts ticks, so a stalled process
+ * starts no election.
+ */
 const DEFAULT_CONFIG = { ...SERVE_DEFAULTS, initialClusterToken: TOKEN, heartbeatIntervalMs: 20 };
 
 /** One member that is alone in its cluster, and ready. It opens no port. */

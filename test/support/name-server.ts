@@ -2,7 +2,10 @@
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 
-/** For a query such as "A m1.test": the data of its records, a response code, or no response. Names without an entry don't exist. */
+/**
+ * For a query such as "A m1.test": the data of its records, a response code, or no response. Names without an entry
+ * don't exist.
+ */
 export type Zone = Readonly<Record<string, readonly Uint8Array[] | "servfail" | "silent">>;
 
 const TYPES: Readonly<Record<number, string>> = { 1: "A", 12: "PTR", 28: "AAAA" };

@@ -102,7 +102,10 @@ export class RunningProgram implements AsyncDisposable {
     return this.#printed.output;
   }
 
-  /** Waits until a stream, by default stdout, contains or matches `text`. Rejects if the program exits without printing it. */
+  /**
+   * Waits until a stream, by default stdout, contains or matches `text`. Rejects if the program exits without printing
+   * it.
+   */
   async prints(
     text: string | RegExp,
     { on = "stdout", ...wait }: { readonly on?: "stdout" | "stderr" | "output"; readonly timeoutMs?: number } = {},

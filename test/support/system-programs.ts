@@ -63,7 +63,10 @@ export function postgresPrograms(): string | undefined {
     .at(-1);
 }
 
-/** The `skip` option of a test: false if all programs are installed, else the missing ones and the commands that install them. */
+/**
+ * The `skip` option of a test: false if all programs are installed, else the missing ones and the commands that install
+ * them.
+ */
 export function skipWithout(...programs: readonly string[]): string | false {
   const missing = programs.filter((program) => findProgram(program) === undefined);
   if (missing.length === 0) return false;

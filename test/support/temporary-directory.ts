@@ -6,8 +6,9 @@ import path from "node:path";
 const directories: string[] = [];
 
 /**
- * Creates an empty directory whose path contains no symbolic link. It is removed when this process exits, which is after every hook of every
- * test: no test has to stop its servers in a particular order. If the process fails, its directories stay for inspection.
+ * Creates an empty directory whose path contains no symbolic link. It is removed when this process exits, which is
+ * after every hook of every test: no test has to stop its servers in a particular order. If the process fails, its
+ * directories stay for inspection.
  */
 export function temporaryDirectory(prefix = "keelson-"): string {
   if (directories.length === 0) process.once("exit", removeAll);

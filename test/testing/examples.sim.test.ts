@@ -1,5 +1,5 @@
-// The examples of keelson/testing: each mistake is found, and each correction passes. The README and the manual show their code.
-// KEELSON_RUNS=1000 runs more seeds of the corrections.
+// The examples of keelson/testing: each mistake is found, and each correction passes. The README and the manual show
+// their code. KEELSON_RUNS=1000 runs more seeds of the corrections.
 import "./package-sources.ts";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,5 +1,5 @@
-// Counts the seeds in which keelson/testing finds the bug of each program, and runs its corrected form. Prints a table in
-// Markdown, and fails at a false alarm.
+// Counts the seeds in which keelson/testing finds the bug of each program, and runs its corrected form. Prints a table
+// in Markdown, and fails at a false alarm.
 // Usage: node test/testing/find-bugs.ts [--seeds 20] [--corrected 200] [PROGRAM...]
 import { parseArgs } from "node:util";
 import { simulate } from "../../src/testing/index.ts";

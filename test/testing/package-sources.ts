@@ -1,4 +1,5 @@
-// Import this for its effect: the package's entries, such as "keelson/testing", resolve to the sources. So examples run without a build.
+// Import this for its effect: the package's entries, such as "keelson/testing", resolve to the sources. So examples run
+// without a build.
 import { registerHooks } from "node:module";
 import path from "node:path";
 import { ROOT } from "../support/repository.ts";

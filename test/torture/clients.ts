@@ -1,5 +1,5 @@
-// Clients under fire: each sends one operation after another and writes down what it did and saw. Values are unique, so that the store's
-// own history tells of every write whether it took effect.
+// Clients under fire: each sends one operation after another and writes down what it did and saw. Values are unique, so
+// that the store's own history tells of every write whether it took effect.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { KeyValueInput, KeyValueOutput, Operation } from "../../src/lab/checker/index.ts";
@@ -9,7 +9,9 @@ import type { AcknowledgedWrite } from "./outages.ts";
 
 export type RecordedOperation = Operation<KeyValueInput, KeyValueOutput>;
 
-/** A deletion is a transaction that also puts this key, by which its revision is found: it holds the deletion's number. */
+/**
+ * A deletion is a transaction that also puts this key, by which its revision is found: it holds the deletion's number.
+ */
 export const MARKER_PREFIX = "deletion/";
 export const KEY_PREFIX = "key/";
 

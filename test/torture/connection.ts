@@ -23,7 +23,9 @@ export class Connection {
     return this.#count;
   }
 
-  /** The open channel; undefined after a short while when the member does not answer, the next member's turn comes then. */
+  /**
+   * The open channel; undefined after a short while when the member does not answer, the next member's turn comes then.
+   */
   async channel(): Promise<Channel | undefined> {
     if (this.#channel?.isOpen === true) return this.#channel;
     this.#channel = await Channel.connect(this.#urls[this.#member] ?? "", CONNECT).catch(() => undefined);

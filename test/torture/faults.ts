@@ -1,5 +1,5 @@
-// The faults of a cluster under load: members are killed and started again, stopped for a while, cut off, replaced by fresh
-// ones, and told to defragment.
+// The faults of a cluster under load: members are killed and started again, stopped for a while, cut off, replaced by
+// fresh ones, and told to defragment.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { Cluster } from "../support/cluster/cluster.ts";
@@ -22,7 +22,10 @@ export interface FaultOptions {
   readonly prng: Prng;
   /** Told of each fault as it begins. */
   readonly onFault: (fault: Fault, what: string) => void;
-  /** Makes one network fault and heals it, if the members have hosts of their own. It takes the place of the proxies' partitions. */
+  /**
+   * Makes one network fault and heals it, if the members have hosts of their own. It takes the place of the proxies'
+   * partitions.
+   */
   readonly impairNetwork?: (() => Promise<void>) | undefined;
 }
 

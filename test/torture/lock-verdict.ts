@@ -1,12 +1,13 @@
-// The verdict on leases and the lock: no key vanished before its lease could have expired, and each guarded write came from the lock's holder.
+// The verdict on leases and the lock: no key vanished before its lease could have expired, and each guarded write came
+// from the lock's holder.
 
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { earlyDeletions, writesWithoutLock } from "../../src/lab/full/judges/leases.ts";
 import { GUARDED_KEY, type LeaseRecord, LOCK_PREFIX } from "./locks.ts";
 
 /**
- * A lease lives for its TTL, counted from when the newest renewal that was answered was sent: the server renewed it later than that, and a
- * new leader restarts its TTL.
+ * A lease lives for its TTL, counted from when the newest renewal that was answered was sent: the server renewed it
+ * later than that, and a new leader restarts its TTL.
  */
 export function earlyExpiries(
   leases: readonly LeaseRecord[],

@@ -1,5 +1,6 @@
-// Clients with leases and a lock: each takes a lease, puts a key into the queue of the lock with it, keeps the lease alive, writes under
-// the lock when its key is the oldest, and at last gives the lease back or, as if it had died, forgets it.
+// Clients with leases and a lock: each takes a lease, puts a key into the queue of the lock with it, keeps the lease
+// alive, writes under the lock when its key is the oldest, and at last gives the lease back or, as if it had died,
+// forgets it.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { Channel } from "../support/wire/channel.ts";
@@ -67,7 +68,10 @@ export class LockLoad {
     connection.close();
   }
 
-  /** A lease with a key in the queue. If the outcome of the key's put is unknown, the lease is abandoned, and expires with the key. */
+  /**
+   * A lease with a key in the queue. If the outcome of the key's put is unknown, the lease is abandoned, and expires
+   * with the key.
+   */
   async #take(channel: Channel): Promise<Taken | undefined> {
     const { timeoutMs, ttlSeconds } = this.#options;
     const sentAt = performance.now();
@@ -118,7 +122,10 @@ interface Taken {
   readonly createRevision: number;
 }
 
-/** Writes under the lock when the key is the oldest in the queue, on condition that it is there still; whether it was served. */
+/**
+ * Writes under the lock when the key is the oldest in the queue, on condition that it is there still; whether it was
+ * served.
+ */
 async function writeIfOldest(
   channel: Channel,
   {

@@ -23,8 +23,9 @@ export interface Outages {
 }
 
 /**
- * The outages by kind of fault, the kinds in the order of their first fault. A write that was on its way when the fault came does not end
- * an outage: the old leader may have answered it. A fault after which nothing was acknowledged any more counts as infinite.
+ * The outages by kind of fault, the kinds in the order of their first fault. A write that was on its way when the fault
+ * came does not end an outage: the old leader may have answered it. A fault after which nothing was acknowledged any
+ * more counts as infinite.
  */
 export function outagesByKind(faults: readonly Fault[], writes: readonly AcknowledgedWrite[]): readonly Outages[] {
   const sorted = writes.toSorted((left, right) => left.at - right.at);

@@ -15,7 +15,10 @@ export function pairViolations(
   );
 }
 
-/** A transaction whose mark is in the history is there as a whole, and once. Deletions of what was absent leave no event. */
+/**
+ * A transaction whose mark is in the history is there as a whole, and once. Deletions of what was absent leave no
+ * event.
+ */
 function torn(sent: ReadonlyMap<string, Transaction["changes"]>, log: readonly SeenEvent[]): readonly string[] {
   const puts = new Map<string, SeenEvent[]>();
   for (const event of log) {

@@ -1,4 +1,5 @@
-// Clients of several keys at once: transactions that compare two keys and change both, and reads of all keys, serializable ones too.
+// Clients of several keys at once: transactions that compare two keys and change both, and reads of all keys,
+// serializable ones too.
 import type { Prng } from "../../src/base/index.ts";
 import type { Channel } from "../support/wire/channel.ts";
 import type { Message } from "../support/wire/messages.ts";

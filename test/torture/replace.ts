@@ -10,8 +10,8 @@ const TIMEOUT_MS = 90_000;
 type Member = Message<"Member">;
 
 /**
- * Replaces the member at `index`; all others must run. With `isLearner: false`, the new member is added as a voter, as in the
- * manual. Rejects when a step does not succeed in a minute and a half.
+ * Replaces the member at `index`; all others must run. With `isLearner: false`, the new member is added as a voter, as
+ * in the manual. Rejects when a step does not succeed in a minute and a half.
  */
 export async function replaceMember(cluster: Cluster, index: number, { isLearner = true } = {}): Promise<void> {
   const member = cluster.member(index);

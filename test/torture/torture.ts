@@ -1,5 +1,7 @@
-// Kills, stops and cuts off the members of a real cluster under load, and checks everything that clients and watchers saw.
-// Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12] [--size 3]
+// Kills, stops and cuts off the members of a real cluster under load, and checks everything that clients and watchers
+// saw.
+// Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12]
+// [--size 3]
 //                                     [--secure] [--loopback] [--verbose]
 //        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 //        node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]

@@ -1,4 +1,5 @@
-// The verdict on clients and watchers: the history is linearizable, no acknowledged write is lost or applied twice, and watchers miss nothing.
+// The verdict on clients and watchers: the history is linearizable, no acknowledged write is lost or applied twice, and
+// watchers miss nothing.
 import { checkHistory, keyValueModel } from "../../src/lab/checker/index.ts";
 import {
   eventsDifferFrom,
@@ -43,8 +44,8 @@ export interface Napper {
 }
 
 /**
- * It may miss what it was told to be lost, up to the compacted revision, and nothing else. It is told so only when it asked for what was
- * compacted: `compacted` is the newest revision that any client asked to compact.
+ * It may miss what it was told to be lost, up to the compacted revision, and nothing else. It is told so only when it
+ * asked for what was compacted: `compacted` is the newest revision that any client asked to compact.
  */
 export function laggingWatcherViolations(
   { events, gaps }: Napper,

@@ -1,4 +1,5 @@
-// Watchers under fire: each follows everything from the first revision on, from one member after the other, and keeps what it was told.
+// Watchers under fire: each follows everything from the first revision on, from one member after the other, and keeps
+// what it was told.
 import { setTimeout as delay } from "node:timers/promises";
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { Channel } from "../support/wire/channel.ts";
@@ -7,7 +8,10 @@ import { decode, encode } from "../support/wire/protobuf.ts";
 import { WATCH_PATH } from "../support/wire/rpcs.ts";
 import { CONNECT } from "./connection.ts";
 
-/** A watcher that fell behind was told that everything before revision `to` may be lost to it; it was to go on from `from`. */
+/**
+ * A watcher that fell behind was told that everything before revision `to` may be lost to it; it was to go on from
+ * `from`.
+ */
 export interface Gap {
   readonly from: number;
   readonly to: number;
@@ -35,8 +39,8 @@ export class Watcher {
   #next = 2;
 
   /**
-   * Begins with the member at `member` in `urls`. With `nap` it now and then does not watch, for so many ms, and does not mind that the
-   * history is compacted in the meantime.
+   * Begins with the member at `member` in `urls`. With `nap` it now and then does not watch, for so many ms, and does
+   * not mind that the history is compacted in the meantime.
    */
   constructor(urls: readonly string[], member: number, nap?: () => number) {
     this.#urls = urls;

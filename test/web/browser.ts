@@ -30,8 +30,8 @@ export function openBrowser(): Promise<Browser> {
 }
 
 /**
- * Gives the calling test file one browser, and returns a function that opens a page with a context of its own. Pages are closed after each
- * test: an open one would keep simulating or polling while the later tests run.
+ * Gives the calling test file one browser, and returns a function that opens a page with a context of its own. Pages
+ * are closed after each test: an open one would keep simulating or polling while the later tests run.
  */
 export function useBrowser(): (options?: BrowserContextOptions) => Promise<Page> {
   let opened: Promise<Browser> | undefined;

@@ -1,4 +1,5 @@
-// The cluster page on a real cluster of three: a member that is killed, a write and its history, users, and a page that only reads.
+// The cluster page on a real cluster of three: a member that is killed, a write and its history, users, and a page that
+// only reads.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
@@ -323,8 +324,8 @@ const ALREADY_APPLIED = /Peer URLs already exists|can only promote a learner mem
 const RETRY_MS_MAX = 120_000;
 
 /**
- * Presses a button of the open dialog until the change is applied: the cluster refuses changes for some seconds after an election, and
- * votes for members that lag. Returns false if the page has not seen a successful answer.
+ * Presses a button of the open dialog until the change is applied: the cluster refuses changes for some seconds after
+ * an election, and votes for members that lag. Returns false if the page has not seen a successful answer.
  */
 async function pressUntilApplied(page: Page, button: string): Promise<boolean> {
   const dialog = page.getByRole("dialog");
@@ -381,7 +382,10 @@ async function leaderSince(page: Page, term: number): Promise<{ readonly name: s
   return { name, term: Number(shownTerm) };
 }
 
-/** Until the page shows that the member leads. An election can make it the leader first, or depose it before the page sees it. */
+/**
+ * Until the page shows that the member leads. An election can make it the leader first, or depose it before the page
+ * sees it.
+ */
 async function handOver(page: Page, name: string): Promise<void> {
   const member = page.locator(".members tbody").getByRole("button", { name });
   const option = page.getByRole("radio", { name: /Transfer leadership/ });

@@ -1,4 +1,5 @@
-// The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor who interferes.
+// The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor
+// who interferes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BrowserContextOptions, Page } from "playwright-core";

@@ -1,4 +1,5 @@
-// The runs of "Break it", on the core with the page's switches: the trace shows the harm, and every step that the page names.
+// The runs of "Break it", on the core with the page's switches: the trace shows the harm, and every step that the page
+// names.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";

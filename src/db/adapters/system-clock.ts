@@ -1,7 +1,7 @@
 // The clock of a member on Node. Its time is monotonic, and includes the time that the machine is suspended.
 //
-// Problem: on Linux, performance.now() stops during a suspension. A leader that wakes up would believe that a quorum has
-// just answered it, and that its leases haven't aged, although another leader may have been elected hours ago.
+// Problem: on Linux, performance.now() stops during a suspension. A leader that wakes up would believe that a quorum
+// has just answered it, and that its leases haven't aged, although another leader may have been elected hours ago.
 //
 // Idea: the machine's uptime includes suspensions, but it is coarse and slow to read. So it is read only when the wall
 // clock has jumped, and then tells whether the machine was suspended or the wall clock was set.

@@ -1,7 +1,7 @@
 // Rejects the calls that a member cannot serve during an outage, so that their clients fail over.
 //
-// In most of these states an etcd member exits, or hasn't opened its client port yet, and its clients move on. A Keelson
-// member keeps running, because it can still serve some calls, or recover automatically. The check precedes
+// In most of these states an etcd member exits, or hasn't opened its client port yet, and its clients move on. A
+// Keelson member keeps running, because it can still serve some calls, or recover automatically. The check precedes
 // authorization, which may need a linearizable read.
 import type { Clock } from "../../base/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";

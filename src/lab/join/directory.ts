@@ -61,8 +61,8 @@ export class WatchedDirectory {
   }
 
   /**
-   * Reads the files again. Returns the identity if it is new. Throws ServerConfigError if a file is damaged. `isForeign`
-   * judges an identity.
+   * Reads the files again. Returns the identity if it is new. Throws ServerConfigError if a file is damaged.
+   * `isForeign` judges an identity.
    */
   refresh(nowMs: number, isForeign: (found: MemberIdentity) => boolean): StoredIdentity | undefined {
     const { files } = this;

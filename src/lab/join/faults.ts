@@ -154,7 +154,9 @@ export class JoinFaults {
     this.#endAfter(downMs, machine.crash(why, this.#random));
   }
 
-  /** The machine ends with its process. If it returns at another address, as a pod does, it resets no old connection. */
+  /**
+   * The machine ends with its process. If it returns at another address, as a pod does, it resets no old connection.
+   */
   #vanish(incarnation: Incarnation, downMs: number): void {
     const { counts, network, peers, transportJudge } = this.#stage;
     const { name } = incarnation;
@@ -260,7 +262,9 @@ export class JoinFaults {
     );
   }
 
-  /** A request to replace a running member. It passes the proof of its address, as a late duplicate of its own would. */
+  /**
+   * A request to replace a running member. It passes the proof of its address, as a late duplicate of its own would.
+   */
   #sendTwin(machine: JoinMachine): void {
     const { judge, counts } = this.#stage;
     const leader = this.#stage.leaderOf();

@@ -1,5 +1,6 @@
 // The incidents of a cluster that runs without an operator: damaged, older and moved disks, copies, and mistakes. They
-// happen among the other faults. Each waits until the cluster could survive it, because some rules need a sound majority.
+// happen among the other faults. Each waits until the cluster could survive it, because some rules need a sound
+// majority.
 import type { Prng } from "../../base/index.ts";
 import { JOIN_VERSION } from "../../db/join/index.ts";
 import { nodeIdOf } from "../../db/replica/index.ts";

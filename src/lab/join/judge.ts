@@ -35,7 +35,9 @@ export class JoinJudge {
   readonly clusters: ClusterHistory[] = [];
   /** The ids that the operator has asked to remove. */
   readonly removedByHand = new Set<MemberId>();
-  /** By id: the requests of twins, which are second processes with the URL or the data of a member that has its disk. */
+  /**
+   * By id: the requests of twins, which are second processes with the URL or the data of a member that has its disk.
+   */
   readonly #twins = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
   readonly #parts: JudgeParts;
   readonly #takenIds = new Map<MemberId, Pick<JoinMachine, "name" | "directory">>();

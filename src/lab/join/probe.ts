@@ -147,7 +147,9 @@ export class StartProbe {
     return host;
   }
 
-  /** Raft's invariants don't hold for an older volume. It may only refuse the entries of the leader that knows better. */
+  /**
+   * Raft's invariants don't hold for an older volume. It may only refuse the entries of the leader that knows better.
+   */
   #rolledBack(host: MemberHost, knownInTerm: number): MemberHost {
     const isHarmful = (message: PeerMessage): boolean =>
       ("term" in message &&

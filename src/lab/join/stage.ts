@@ -102,7 +102,10 @@ export class JoinStage implements MachineContext, ProbeContext {
     this.judge.identified(machine, identity);
   }
 
-  /** The operator empties a damaged directory, and takes back a refused flag. Throws RuleBroken if the refusal has no such cause. */
+  /**
+   * The operator empties a damaged directory, and takes back a refused flag. Throws RuleBroken if the refusal has no
+   * such cause.
+   */
   refused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
     this.haveRefused.add(machine);

@@ -15,8 +15,8 @@ const ROOT = 0;
 let hasWarned = false;
 
 /**
- * If this process and `file` belong to root, gives `file` the user and the group of `directory`. It follows no link, and
- * ignores a missing file. Never throws: the first failure causes a warning.
+ * If this process and `file` belong to root, gives `file` the user and the group of `directory`. It follows no link,
+ * and ignores a missing file. Never throws: the first failure causes a warning.
  */
 export function inheritOwnerNow(file: string, directory = path.dirname(file)): void {
   if (process.geteuid?.() !== ROOT) return;

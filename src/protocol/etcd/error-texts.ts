@@ -7,5 +7,7 @@ export const COUNTER_OVERFLOW = "the counter would not be a safe integer";
 export const UNSUPPORTED_BY_MEMBERS = "etcdserver: not all members are known to support this request";
 /** The start of an error that has the code of a refusal, but follows a write that was applied. */
 export const WAS_APPLIED = "the request was carried out";
-/** The gRPC trailer that explains an error whose text must stay exact, because clients decide by it whether to retry. */
+/**
+ * The gRPC trailer that explains an error whose text must stay exact, because clients decide by it whether to retry.
+ */
 export const REASON_TRAILER = "keelson-reason";

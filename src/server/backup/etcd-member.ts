@@ -1,5 +1,5 @@
-// The files of a stopped etcd member, for reading. Keelson takes only etcd's store, and never applies etcd's log. So the
-// log is read to find out who the members are, and whether the store is complete.
+// The files of a stopped etcd member, for reading. Keelson takes only etcd's store, and never applies etcd's log. So
+// the log is read to find out who the members are, and whether the store is complete.
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, statSync } from "node:fs";
 import path from "node:path";

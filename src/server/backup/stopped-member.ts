@@ -7,7 +7,9 @@ import { dataLayout } from "../identity/index.ts";
 import { EtcdMember, etcdDirectoriesOf, etcdStoreIn, GIVE_WAL_DIR } from "./etcd-member.ts";
 import { withOfflineBackup } from "./offline-backup.ts";
 
-/** Of the members of one cluster, the newest has the highest term, then the highest revision, then the highest index. */
+/**
+ * Of the members of one cluster, the newest has the highest term, then the highest revision, then the highest index.
+ */
 export interface MemberPosition {
   /** Term and index of the last entry of the log that the data includes. */
   readonly term: number;
@@ -36,14 +38,16 @@ export async function readPosition(config: ServerConfig): Promise<MemberPosition
   return { ...etcd.tail.last, revision: etcd.revision() };
 }
 
-/** Whether `directory` is the data directory of a member, Keelson's or etcd's, or its folder `member` under any name. */
+/**
+ * Whether `directory` is the data directory of a member, Keelson's or etcd's, or its folder `member` under any name.
+ */
 export function holdsMember(directory: string): boolean {
   return etcdMemberIn(directory) !== undefined || isOfKeelson(directory);
 }
 
 /**
- * Opens the stopped etcd member in a directory that `holdsMember`. Throws the error of `refuse` if it is running, if its
- * store lacks entries of its log, or if it is Keelson's: any files of etcd in it are then outdated.
+ * Opens the stopped etcd member in a directory that `holdsMember`. Throws the error of `refuse` if it is running, if
+ * its store lacks entries of its log, or if it is Keelson's: any files of etcd in it are then outdated.
  */
 export function openEtcdSource(directory: string, refuse: (why: string) => Error): EtcdMember {
   if (isOfKeelson(directory))

@@ -1,5 +1,5 @@
-// The flags for TLS, and for the identity of peers: etcd's names and meanings. docs/operate/security.md shows how they work
-// together.
+// The flags for TLS, and for the identity of peers: etcd's names and meanings. docs/operate/security.md shows how they
+// work together.
 import type { SecureVersion } from "node:tls";
 import type * as z from "zod";
 import { opensslCiphers } from "../tls/cipher-suites.ts";

@@ -131,8 +131,8 @@ function check(
 }
 
 /**
- * Rejects if a client's linearizable read would, if a client wouldn't find this member in the member list, or if clients
- * belong to another cluster.
+ * Rejects if a client's linearizable read would, if a client wouldn't find this member in the member list, or if
+ * clients belong to another cluster.
  */
 async function readLinearizably(member: CheckedMember): Promise<void> {
   if (member.disk.trouble !== undefined) throw new Error(member.disk.trouble.reason);

@@ -6,7 +6,10 @@ import type { MemberAttributes } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
 const FORMAT_VERSION = 1;
-/** The same fields. Earlier releases would ignore the mark of a fork, and serve stale data, so they must refuse the file. */
+/**
+ * The same fields. Earlier releases would ignore the mark of a fork, and serve stale data, so they must refuse the
+ * file.
+ */
 const FORKED_VERSION = 2;
 const PRODUCT = "keelson member";
 
@@ -24,7 +27,9 @@ export interface ClusterOrigin {
   readonly compactsUnderPressure?: true | undefined;
 }
 
-/** A member's identity, which lasts as long as its data directory. Earlier releases ignore fields that they don't know. */
+/**
+ * A member's identity, which lasts as long as its data directory. Earlier releases ignore fields that they don't know.
+ */
 export interface MemberIdentity extends ClusterOrigin {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -53,7 +58,10 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly isRelocating?: true | undefined;
   /** Another process has answered under this id: see start/own-address.ts. */
   readonly isCopy?: true | undefined;
-  /** The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log of theirs. */
+  /**
+   * The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log
+   * of theirs.
+   */
   readonly formerIds?: readonly bigint[] | undefined;
   /** It has replaced a member whose --wal-dir was empty, so its own log may lie on a bare mount point. */
   readonly beganWithoutLog?: true | undefined;

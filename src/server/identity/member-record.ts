@@ -82,7 +82,9 @@ export class MemberRecord {
     if (!logCreated || wasForced !== forced || forcing) this.#write({ logCreated: true, forced, forcing: undefined });
   }
 
-  /** The member is about to start with these settings, whatever its other marks say. Returns the doubts that this ends. */
+  /**
+   * The member is about to start with these settings, whatever its other marks say. Returns the doubts that this ends.
+   */
   started({
     peerUrls,
     compactsUnderPressure,
@@ -129,8 +131,8 @@ export class MemberRecord {
   }
 
   /**
-   * From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. Returns the doubts
-   * that this ends: in the new epoch, no other member could replace this one.
+   * From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. Returns the
+   * doubts that this ends: in the new epoch, no other member could replace this one.
    */
   beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly Doubt[] {
     assert(!this.#identity.forcing, "one forcing draws one epoch");

@@ -336,8 +336,8 @@ export class MemberMetrics {
   }
 
   /**
-   * Requests that overlap, or arrive in one turn of the event loop, share one text. A hundred texts at once would cost a
-   * leader its leadership.
+   * Requests that overlap, or arrive in one turn of the event loop, share one text. A hundred texts at once would cost
+   * a leader its leadership.
    */
   text(): Promise<MetricsText> {
     this.#text ??= this.#write().finally(() => {

@@ -1,8 +1,9 @@
 // prom-client's metrics of the process, with our own `nodejs_eventloop_lag_*_seconds`: how late a timer has fired since
 // the last scrape.
 //
-// prom-client's timer wakes an idle member 100 times per second. It also reports the timer's interval as lag, so a longer
-// interval would look like a busy event loop. Ours starts at the first scrape: most embedded members never have one.
+// prom-client's timer wakes an idle member 100 times per second. It also reports the timer's interval as lag, so a
+// longer interval would look like a busy event loop. Ours starts at the first scrape: most embedded members never have
+// one.
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Gauge, type Registry } from "prom-client";
 

@@ -1,5 +1,5 @@
-// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too. A member creates
-// one again when it is damaged or expires soon: at the start, and while it runs.
+// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too. A member
+// creates one again when it is damaged or expires soon: at the start, and while it runs.
 
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import path from "node:path";

@@ -1,6 +1,6 @@
-// The trace of a live cluster (docs/reference/trace-format.md), merged from the recordings of all members. Each member has its
-// own clock. Its offset is estimated from the round trip of its response, and a message never arrives before it was
-// sent.
+// The trace of a live cluster (docs/reference/trace-format.md), merged from the recordings of all members. Each member
+// has its own clock. Its offset is estimated from the round trip of its response, and a message never arrives before it
+// was sent.
 import type { Steps } from "../../base/index.ts";
 import { RPC_CODES } from "../../protocol/etcd/index.ts";
 import { type DecodedNote, decodeNote, type MessageNote } from "./decode-note.ts";
@@ -274,7 +274,9 @@ function* addCalls(events: Event[], members: Members): Steps<readonly string[]> 
   return [...busyUntil.keys()].sort();
 }
 
-/** Maps a gRPC status code to the outcome in the trace. After a timeout or an outage, the request may have succeeded. */
+/**
+ * Maps a gRPC status code to the outcome in the trace. After a timeout or an outage, the request may have succeeded.
+ */
 function outcomeOf(status: number): "ok" | "unknown" | "fail" {
   if (status === 0) return "ok";
   if (status === RPC_CODES["deadline-exceeded"] || status === RPC_CODES.unavailable) return "unknown";

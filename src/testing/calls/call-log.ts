@@ -1,7 +1,7 @@
 // The calls of a program: their record, and the points in them at which a fault can strike.
 //
-// One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease for as long as it is held.
-// AsyncLocalStorage tells to which call a request belongs.
+// One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease for as long as it is
+// held. AsyncLocalStorage tells to which call a request belongs.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { errorNameOf } from "../../client/internal/index.ts";

@@ -1,4 +1,5 @@
-// Tracks locks that an application builds itself, by creating a key with a TTL if the key is absent (SET NX EX in Redis).
+// Tracks locks that an application builds itself, by creating a key with a TTL if the key is absent (SET NX EX in
+// Redis).
 //
 // This is a heuristic that only guides `chaos`: a deduplication marker looks the same as a lock that is never released.
 import type { Incarnation } from "../../lab/engine/index.ts";

@@ -1,5 +1,5 @@
-// What the requests of clients show: the TTLs of a program, and the keys of each call. Arguments wouldn't do: a call such
-// as `transaction` has neither among them.
+// What the requests of clients show: the TTLs of a program, and the keys of each call. Arguments wouldn't do: a call
+// such as `transaction` has neither among them.
 
 import { fromBinary } from "@bufbuild/protobuf";
 import { MessageReader } from "../../base/index.ts";

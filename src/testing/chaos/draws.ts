@@ -4,9 +4,9 @@
 // busy loop in faults, and still miss the call that is made once.
 //
 // Idea: every call site gets about the same number of faults, however often it runs, and among those that fit it gets
-// the one that it has met least. Faults also hide each other: a crash clears the cache that a late response has spoiled.
-// So a seed uses only some kinds (swarm testing), and consecutive seeds take turns through them. No seed depends on an
-// earlier one, so each can be replayed alone.
+// the one that it has met least. Faults also hide each other: a crash clears the cache that a late response has
+// spoiled. So a seed uses only some kinds (swarm testing), and consecutive seeds take turns through them. No seed
+// depends on an earlier one, so each can be replayed alone.
 import type { Prng } from "../../base/index.ts";
 import { drawDuration, type Incarnation } from "../../lab/engine/index.ts";
 import type { CallLog, Point } from "../calls/call-log.ts";
@@ -129,7 +129,10 @@ export class Draws {
     return [...this.#log.locksOf(app), ...handMade];
   }
 
-  /** Whether an outage may outlast a TTL. A test may expect a key to outlive a shorter `chaos`, unless the key is a lock. */
+  /**
+   * Whether an outage may outlast a TTL. A test may expect a key to outlive a shorter `chaos`, unless the key is a
+   * lock.
+   */
   #mayExpire(ttlMs: number): boolean {
     const isOfLock = this.#log.renewedTtlsMs.has(ttlMs) || this.#log.keyLocks.releasedTtlsMs.has(ttlMs);
     return ttlMs <= this.#options.ms || (isOfLock && ttlMs <= OVERRUN_TTL_MS_MAX);
@@ -137,7 +140,8 @@ export class Draws {
 
   /** Whether the holder of a lock begins a call, after it has had time to read something. */
   #isAtWork({ app, phase, call, rpc }: Point): boolean {
-    // The holder of a hand-made lock often reads to check that it still owns the lock. The harmful moment is after that.
+    // The holder of a hand-made lock often reads to check that it still owns the lock. The harmful moment is after
+    // that.
     if (rpc === "Range" && this.#log.locksOf(app).length === 0) return false;
     return phase === "request" && this.#locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
   }

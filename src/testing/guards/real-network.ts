@@ -1,5 +1,5 @@
-// The refusal of real network I/O in simulated code. Faults exist to reach rare paths, and such a path may send an alert
-// or a payment. So this guard runs in every seed, and acts before anything is sent.
+// The refusal of real network I/O in simulated code. Faults exist to reach rare paths, and such a path may send an
+// alert or a payment. So this guard runs in every seed, and acts before anything is sent.
 import { ChildProcess } from "node:child_process";
 import dgram from "node:dgram";
 import dns from "node:dns";

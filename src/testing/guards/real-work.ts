@@ -1,5 +1,5 @@
-// The guard against real work in simulated code: writes to files, real timers, and random bytes that don't come from the
-// seed. thread-pool/pool-work.ts has the work that is simulated instead.
+// The guard against real work in simulated code: writes to files, real timers, and random bytes that don't come from
+// the seed. thread-pool/pool-work.ts has the work that is simulated instead.
 //
 // Such work ends at a virtual time that depends on the machine, so the seed can't repeat the run. Node creates an
 // asynchronous resource for it, usually within the call that starts it. The guard observes these resources and fails

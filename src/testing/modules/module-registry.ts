@@ -1,7 +1,7 @@
 // The modules of one life of an app.
 //
-// Node would load a further copy of an ES module under another URL, but never frees one. A copy that refers to its client
-// keeps a whole run alive. So this registry links and evaluates modules itself, and is collected with its app.
+// Node would load a further copy of an ES module under another URL, but never frees one. A copy that refers to its
+// client keeps a whole run alive. So this registry links and evaluates modules itself, and is collected with its app.
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { types } from "node:util";

@@ -88,7 +88,8 @@ function parenthesize(pieces: readonly Piece[], statement: Node): void {
 
 /**
  * The indexes of a longest subsequence that never falls. A compiler moves some code, such as the field of a parameter
- * property to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is such code, and must not take 2 and 3 along.
+ * property to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is such code, and must not take 2 and 3
+ * along.
  */
 function longestAscent(lines: readonly number[]): Set<number> {
   type Ascent = { readonly at: number; readonly line: number; readonly before: Ascent | undefined };

@@ -1,7 +1,7 @@
 // TypeScript as JavaScript in which every line keeps its number.
 //
-// Node replaces types by spaces, but refuses syntax that needs code, such as enums and parameter properties. A file with
-// such syntax goes to a compiler of the project.
+// Node replaces types by spaces, but refuses syntax that needs code, such as enums and parameter properties. A file
+// with such syntax goes to a compiler of the project.
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { Patches } from "../../lab/engine/index.ts";

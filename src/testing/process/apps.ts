@@ -1,4 +1,5 @@
-// Apps as processes: each life has its own modules, environment and listeners, may have a supervisor, and can be stopped.
+// Apps as processes: each life has its own modules, environment and listeners, may have a supervisor, and can be
+// stopped.
 
 import { realpathSync } from "node:fs";
 import { constants } from "node:os";
@@ -240,7 +241,9 @@ function signalName(signal: unknown): string {
   return Object.entries(constants.signals).find(([, number]) => number === signal)?.[0] ?? String(signal);
 }
 
-/** Whether an error is a call's or one of `abortReasons`, or the AbortError or "fetch failed" that Node makes of one. */
+/**
+ * Whether an error is a call's or one of `abortReasons`, or the AbortError or "fetch failed" that Node makes of one.
+ */
 function isExpected(error: unknown, abortReasons: ReadonlySet<unknown> | undefined): boolean {
   const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
   // A program may abort its other work with the error of a bug.

@@ -47,7 +47,9 @@ export class Connections implements Environment {
     for (const socket of this.#socketsOf(app)) reset(socket);
   }
 
-  /** While a member lags, makes an app fail over to it for half of its serializable reads, and away from it afterwards. */
+  /**
+   * While a member lags, makes an app fail over to it for half of its serializable reads, and away from it afterwards.
+   */
   async readStale<Result>(caller: Incarnation, read: () => Promise<Result>): Promise<Result> {
     const { lagging } = this;
     if (lagging === undefined || caller.kind !== "app" || this.#readers.has(caller)) return await read();

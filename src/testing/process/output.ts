@@ -9,8 +9,8 @@ const STREAMS = [
 ] as const;
 
 /**
- * Loggers such as pino write to standard output through Node's thread pool, which would end at a real time. The callback
- * is called even if the app crashes, because other apps may share the logger.
+ * Loggers such as pino write to standard output through Node's thread pool, which would end at a real time. The
+ * callback is called even if the app crashes, because other apps may share the logger.
  */
 export function writeOutputAtOnce(patches: Patches): void {
   patches.wrap(fs, "write", (original) => (fd, ...rest) => {

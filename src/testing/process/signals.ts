@@ -6,8 +6,8 @@ import { callerIn, fileOf, framesBelow } from "../frames.ts";
 
 interface SignalOptions {
   /**
-   * The real process doesn't get the handlers: one for SIGINT would keep Ctrl-C from ending the test. It does get those of
-   * an app that is a function, so that the body can call them with `process.emit`.
+   * The real process doesn't get the handlers: one for SIGINT would keep Ctrl-C from ending the test. It does get those
+   * of an app that is a function, so that the body can call them with `process.emit`.
    */
   readonly isVirtual: boolean;
   /** Whether the variables of a file last no longer than the run. */

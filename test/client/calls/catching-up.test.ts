@@ -1,4 +1,5 @@
-// A member that joins refuses calls until it has caught up. That ends by itself, so a client without another endpoint retries.
+// A member that joins refuses calls until it has caught up. That ends by itself, so a client without another endpoint
+// retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";

@@ -1,4 +1,5 @@
-// The client's only endpoint is a TCP balancer, which chooses a member for each connection and forgets idle connections.
+// The client's only endpoint is a TCP balancer, which chooses a member for each connection and forgets idle
+// connections.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type net from "node:net";

@@ -1,4 +1,5 @@
-// Servers that end connections and refuse requests, as etcd and proxies do when they restart or are busy. Node's own HTTP/2 server plays them.
+// Servers that end connections and refuse requests, as etcd and proxies do when they restart or are busy. Node's own
+// HTTP/2 server plays them.
 import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
-// The client with a server that answers as etcd's gRPC proxy does. test/etcd/clients/grpc-proxy.e2e.test.ts runs the real one.
+// The client with a server that answers as etcd's gRPC proxy does. test/etcd/clients/grpc-proxy.e2e.test.ts runs the
+// real one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";

@@ -1,4 +1,5 @@
-// The client behind nginx, which forwards gRPC calls, and behind HAProxy, which balances TCP connections. The settings are those of docs/use/proxies.md.
+// The client behind nginx, which forwards gRPC calls, and behind HAProxy, which balances TCP connections. The settings
+// are those of docs/use/proxies.md.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";

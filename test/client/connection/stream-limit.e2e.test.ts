@@ -1,4 +1,5 @@
-// RFC 9113, §5.1.2: a client opens no more streams than its server allows. nginx closes a connection that does, with all calls on it.
+// RFC 9113, §5.1.2: a client opens no more streams than its server allows. nginx closes a connection that does, with
+// all calls on it.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -16,7 +17,10 @@ import { serveMember } from "../../support/memory-host.ts";
 
 const STREAMS_MAX = 10;
 
-/** A member with the limit, a client of it, and the maximum number of streams that were open on one connection between them. */
+/**
+ * A member with the limit, a client of it, and the maximum number of streams that were open on one connection between
+ * them.
+ */
 async function limited({ dialTimeoutMs = 10_000 } = {}) {
   const served = await serveMember({ streamsMax: STREAMS_MAX });
   const cable = await Cable.to(served.address);

@@ -1,5 +1,5 @@
-// A program under fake timers, as Jest installs them before it loads a test: the clocks stand still, and no global timer ever fires.
-// `workerData` has the endpoints. A failure ends the thread with its error.
+// A program under fake timers, as Jest installs them before it loads a test: the clocks stand still, and no global
+// timer ever fires. `workerData` has the endpoints. A failure ends the thread with its error.
 import assert from "node:assert/strict";
 import { workerData } from "node:worker_threads";
 

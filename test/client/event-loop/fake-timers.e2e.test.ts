@@ -1,4 +1,5 @@
-// The client in a test that uses fake timers. Under Jest's it runs in a thread, so that the members keep their real ones.
+// The client in a test that uses fake timers. Under Jest's it runs in a thread, so that the members keep their real
+// ones.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";

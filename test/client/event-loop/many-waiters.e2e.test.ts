@@ -16,7 +16,10 @@ const LONG_TIMEOUTS = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialK
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
 
-/** Returns the length of the longest list that Node has kept for one of `signals` from now on: of listeners, or of dependent signals. */
+/**
+ * Returns the length of the longest list that Node has kept for one of `signals` from now on: of listeners, or of
+ * dependent signals.
+ */
 function longestList(t: TestContext, signals: readonly AbortSignal[]): () => number {
   let listeners = 0;
   for (const signal of signals) {

@@ -1,5 +1,5 @@
-// A member in its own thread, so that it answers while the program's event loop stalls. `workerData` is shared memory with two counters:
-// connections, and answers sent after the first write.
+// A member in its own thread, so that it answers while the program's event loop stalls. `workerData` is shared memory
+// with two counters: connections, and answers sent after the first write.
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";

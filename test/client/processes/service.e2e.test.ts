@@ -70,7 +70,10 @@ async function clientAt({ members }: Cluster, index: number): Promise<Client> {
   }
 }
 
-/** A member that does not lead hangs. The calls of three services: at the leader, at the third member, and at the one that hangs, from 2 s after that. */
+/**
+ * A member that does not lead hangs. The calls of three services: at the leader, at the third member, and at the one
+ * that hangs, from 2 s after that.
+ */
 async function hang(cluster: Cluster): Promise<Record<"leader" | "other" | "hung", readonly Call[]>> {
   const leader = await cluster.leader();
   const [other = 0, hung = 0] = [0, 1, 2].filter((index) => index !== leader);

@@ -14,7 +14,9 @@ const SLACK_MS = 150;
 export const EXPIRY_SLACK_MS = 700;
 const POLL_MS = 10;
 
-/** Runs `body` beside a cluster, by default of one member. A process warning fails the test, unless the body takes it. */
+/**
+ * Runs `body` beside a cluster, by default of one member. A process warning fails the test, unless the body takes it.
+ */
 export function testOnStage(
   name: string,
   body: (stage: Stage) => Promise<void>,

@@ -1,4 +1,5 @@
-// The tests that need nothing but clients. ../processes/cluster.e2e.test.ts also runs them against processes of Keelson and of etcd.
+// The tests that need nothing but clients. ../processes/cluster.e2e.test.ts also runs them against processes of Keelson
+// and of etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";

@@ -46,13 +46,18 @@ export class Testbed implements AsyncDisposable {
     return this.#resources.use(await this.#transport(this.cluster));
   }
 
-  /** The members share the client's event loop, so by default a busy machine doesn't make them look unreachable or hung. */
+  /**
+   * The members share the client's event loop, so by default a busy machine doesn't make them look unreachable or hung.
+   */
   client(options: Partial<ConnectionOptions> = {}): Client {
     const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
     return this.#resources.use(new Client({ ...this.route.options, ...timeouts, ...options }));
   }
 
-  /** Cuts `route` when the first member has applied its next write, before it answers. Returns a function that counts the member's writes. */
+  /**
+   * Cuts `route` when the first member has applied its next write, before it answers. Returns a function that counts
+   * the member's writes.
+   */
   loseNextWriteAnswer(t: TestContext): () => number {
     const member: Member = this.cluster.at(0).member;
     const execute = member.execute.bind(member);

@@ -1,4 +1,5 @@
-// The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same cause.
+// The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same
+// cause.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { diagnose, Recording } from "../../../src/lab/explain/index.ts";

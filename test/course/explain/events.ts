@@ -67,7 +67,10 @@ export class Run {
     return this;
   }
 
-  /** A candidate asks all others for their votes; `voters` grant them, the others refuse. It leads when they are a majority, or `leads`. */
+  /**
+   * A candidate asks all others for their votes; `voters` grant them, the others refuse. It leads when they are a
+   * majority, or `leads`.
+   */
   elect(
     at: number,
     candidate: string,

@@ -1,5 +1,5 @@
-// Mistakes planted in a plain Raft replica in Python, as real processes: the report must name each of them, and nothing in the same
-// replica without a mistake.
+// Mistakes planted in a plain Raft replica in Python, as real processes: the report must name each of them, and nothing
+// in the same replica without a mistake.
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,5 @@
-// The diagnosis of known mistakes in every dialect. It must name the mistake first, say nothing false, and accuse no correct replica.
+// The diagnosis of known mistakes in every dialect. It must name the mistake first, say nothing false, and accuse no
+// correct replica.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type CauseKind, type Diagnosis, diagnose, plainText, Recording } from "../../../src/lab/explain/index.ts";

@@ -27,8 +27,8 @@ export const DIALECTS = {
 export type DialectName = keyof typeof DIALECTS;
 
 /**
- * Encodes the messages of one run, and decodes them by lookup, so that a dialect needs no parser. Two messages with the same encoding
- * must be equal: the receiver learns nothing that the trace lacks.
+ * Encodes the messages of one run, and decodes them by lookup, so that a dialect needs no parser. Two messages with the
+ * same encoding must be equal: the receiver learns nothing that the trace lacks.
  */
 export class Codec {
   readonly dialect: Dialect;
@@ -132,7 +132,9 @@ function wordy(rpc: Rpc): object | undefined {
   }
 }
 
-/** Misleading names: `vote` is the request, all replies are `ok` or `fail` as to clients, and every message has a MID. */
+/**
+ * Misleading names: `vote` is the request, all replies are `ok` or `fail` as to clients, and every message has a MID.
+ */
 function clientlike(rpc: Rpc): object {
   const { term } = rpc;
   switch (rpc.type) {

@@ -3,7 +3,9 @@ import type { CauseKind } from "../../../src/lab/explain/course/mistakes.ts";
 
 const IDS = ["0000", "0001", "0002", "0003", "0004"];
 
-/** Three partitions in a row. Each can leave the leader in the minority, and makes the clients look for a leader again. */
+/**
+ * Three partitions in a row. Each can leave the leader in the minority, and makes the clients look for a leader again.
+ */
 const SPLITS = [...[1, 3.5, 6].map((time) => ({ type: "part_hard", time })), { type: "part_end", time: 8 }];
 
 /** The settings in which the worlds' configs differ. */

@@ -1,4 +1,5 @@
-// A plain Raft replica for virtual time, with a switch for each mistake that students make. Without a mistake it is correct.
+// A plain Raft replica for virtual time, with a switch for each mistake that students make. Without a mistake it is
+// correct.
 import { Prng, unreachable } from "../../../src/base/index.ts";
 import { BROADCAST, type JsonObject, NO_LEADER } from "../../../src/course/protocol.ts";
 import type { VirtualReplica } from "../../../src/course/runner/index.ts";

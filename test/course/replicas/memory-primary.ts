@@ -1,4 +1,5 @@
-// The primary of primary.ts in memory, for runs in virtual time: the lowest id serves all keys and copies puts to the others, which redirect to it.
+// The primary of primary.ts in memory, for runs in virtual time: the lowest id serves all keys and copies puts to the
+// others, which redirect to it.
 import type { VirtualReplica, VirtualReplicaFactory } from "../../../src/course/runner/index.ts";
 
 /** A request of a client or a message of another replica. */

@@ -1,4 +1,5 @@
-// A small replica: the lowest id serves all keys and copies puts to the others, which redirect to it. Correct as long as no replica fails.
+// A small replica: the lowest id serves all keys and copies puts to the others, which redirect to it. Correct as long
+// as no replica fails.
 import { createSocket } from "node:dgram";
 
 /** A message as it arrives; clients send all fields, replicas what they like. */

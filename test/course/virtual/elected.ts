@@ -5,7 +5,10 @@ import { Cluster } from "./cluster.ts";
 /** Virtual ms. */
 export const minute = 60_000;
 
-/** A cluster with a leader that has just proved to lead, so that it takes a put into its log at once. Who leads depends on the seed. */
+/**
+ * A cluster with a leader that has just proved to lead, so that it takes a put into its log at once. Who leads depends
+ * on the seed.
+ */
 export function elected(options: ConstructorParameters<typeof Cluster>[0] = {}): {
   readonly cluster: Cluster;
   readonly leader: string;

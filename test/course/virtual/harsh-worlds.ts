@@ -1,8 +1,12 @@
-// Worlds that are harsher than the course's: every fault that the runner knows, drawn at random. A world is a function of its seed.
+// Worlds that are harsher than the course's: every fault that the runner knows, drawn at random. A world is a function
+// of its seed.
 import { Prng } from "../../../src/base/index.ts";
 import { type CourseConfig, parseConfig } from "../../../src/course/runner/index.ts";
 
-/** Everything ends this long before the clients' last request is judged, ms: time enough to elect, to catch up and to answer. */
+/**
+ * Everything ends this long before the clients' last request is judged, ms: time enough to elect, to catch up and to
+ * answer.
+ */
 const calmS = 15;
 
 const lifetimeS = 30;

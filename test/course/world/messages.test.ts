@@ -1,4 +1,5 @@
-// The network between replicas: what is counted, lost, delayed, reordered. A world played by hand, one datagram at a time.
+// The network between replicas: what is counted, lost, delayed, reordered. A world played by hand, one datagram at a
+// time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { started } from "./play.ts";

@@ -1,5 +1,5 @@
-// Nothing that arrives on the client port may crash the member: random bytes, damaged frames, messages of the right type with any
-// content. After each, the server answers as before.
+// Nothing that arrives on the client port may crash the member: random bytes, damaged frames, messages of the right
+// type with any content. After each, the server answers as before.
 //   KEELSON_SEED=17   draws others
 import assert from "node:assert/strict";
 import net from "node:net";

@@ -1,4 +1,5 @@
-// Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
+// Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its
+// events.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

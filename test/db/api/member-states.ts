@@ -1,4 +1,5 @@
-// Members in the states that the API treats specially. Each is part of a real cluster in memory, and disposing it ends that cluster.
+// Members in the states that the API treats specially. Each is part of a real cluster in memory, and disposing it ends
+// that cluster.
 import {
   type HostedMember,
   MemoryCluster,
@@ -34,7 +35,10 @@ export async function serveRestarted(options: MemoryHostOptions = {}): Promise<C
   return served(cluster, hosted);
 }
 
-/** It has never caught up, and knows neither a leader nor that it is a learner. It refuses calls after three short election timeouts. */
+/**
+ * It has never caught up, and knows neither a leader nor that it is a learner. It refuses calls after three short
+ * election timeouts.
+ */
 export async function serveJoining(options: MemoryHostOptions = {}): Promise<ClusteredMember> {
   const cluster = await MemoryCluster.start({ config: { electionTimeoutMs: 100 }, ...options, size: 1 });
   const hosted = await cluster.add({ isLearner: true });

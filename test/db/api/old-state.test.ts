@@ -1,4 +1,5 @@
-// No call is answered by users and permissions that the member has since replaced, or by data that it knows to be wrong.
+// No call is answered by users and permissions that the member has since replaced, or by data that it knows to be
+// wrong.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

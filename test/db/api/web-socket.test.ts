@@ -1,4 +1,5 @@
-// The gateway's streams over a WebSocket, with the client that is part of Node, which is not the implementation of our server.
+// The gateway's streams over a WebSocket, with the client that is part of Node, which is not the implementation of our
+// server.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";

@@ -1,10 +1,14 @@
-// startMember on virtual time. A real timer, clock or random number inside db/member or db/api would make these runs fail or differ.
+// startMember on virtual time. A real timer, clock or random number inside db/member or db/api would make these runs
+// fail or differ.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runSeed } from "../../../src/lab/engine/index.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 
-/** Starts three members, adds a learner, and stops them one by one. Returns their messages and log lines, with the times. */
+/**
+ * Starts three members, adds a learner, and stops them one by one. Returns their messages and log lines, with the
+ * times.
+ */
 async function historyOf(seed: number): Promise<readonly TraceEvent[]> {
   const history: TraceEvent[] = [];
   const { failure } = await runSeed({ seed, trace: (event) => history.push(event) }, async (run) => {

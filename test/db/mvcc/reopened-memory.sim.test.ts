@@ -1,5 +1,5 @@
-// The heap of a store that was read from its engine. The test has a process of its own: the stores of another test may be
-// collected while it measures.
+// The heap of a store that was read from its engine. The test has a process of its own: the stores of another test may
+// be collected while it measures.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { bytesOf } from "../../../src/db/mvcc/bytes.ts";

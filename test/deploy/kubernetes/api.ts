@@ -38,7 +38,10 @@ export class Api {
     this.#onFailure = onFailure;
   }
 
-  /** Rejects with ApiError unless the call succeeds. As a kubelet, it retries when the server is overloaded. A POST isn't safe to repeat. */
+  /**
+   * Rejects with ApiError unless the call succeeds. As a kubelet, it retries when the server is overloaded. A POST
+   * isn't safe to repeat.
+   */
   async call<T>(method: string, resource: string, body?: object, retries = RETRIES): Promise<T> {
     const response = await this.#server.request(method, resource, body);
     const [status, answer] = [response.statusCode ?? 0, await text(response)];

@@ -1,4 +1,5 @@
-// deploy/chart and the campaign's Jobs on Kubernetes. docs/operate/kubernetes.md says what the stand-in kubelet can't show.
+// deploy/chart and the campaign's Jobs on Kubernetes. docs/operate/kubernetes.md says what the stand-in kubelet can't
+// show.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { buildImage } from "../image.ts";
@@ -22,7 +23,9 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   campaign,
 };
 
-/** Each wait has its own timeout, which names its condition. A step doesn't inherit this one: it would get the runner's. */
+/**
+ * Each wait has its own timeout, which names its condition. A step doesn't inherit this one: it would get the runner's.
+ */
 const LIMIT = { timeout: 1_500_000 };
 
 const skip = skipWithoutKubernetes();

@@ -1,4 +1,5 @@
-// Kubernetes for one test file: the real API server, which stores in Keelson, the real controllers and scheduler, and a stand-in kubelet.
+// Kubernetes for one test file: the real API server, which stores in Keelson, the real controllers and scheduler, and a
+// stand-in kubelet.
 import assert from "node:assert/strict";
 import { messageOf } from "../../../src/base/index.ts";
 import { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
@@ -153,7 +154,10 @@ export class Namespace {
   }
 }
 
-/** A test in a namespace of its own. `step` reports a part of it as a subtest, and rejects if that fails: the later steps depend on it. */
+/**
+ * A test in a namespace of its own. `step` reports a part of it as a subtest, and rejects if that fails: the later
+ * steps depend on it.
+ */
 export type Scenario = (
   namespace: Namespace,
   step: (name: string, action: () => Promise<void>) => Promise<void>,

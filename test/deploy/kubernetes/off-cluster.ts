@@ -1,4 +1,5 @@
-// Data that enters and leaves the Kubernetes cluster: from a running etcd into a release, to a bucket, and back from there.
+// Data that enters and leaves the Kubernetes cluster: from a running etcd into a release, to a bucket, and back from
+// there.
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { Client, CompactedError } from "../../../src/client/index.ts";

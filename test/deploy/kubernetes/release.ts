@@ -7,7 +7,9 @@ import type { Namespace } from "./kubernetes.ts";
 import { isReady, type Pod } from "./node/pod-spec.ts";
 
 export const CHART = path.join(ROOT, "deploy", "chart");
-/** The name of the release and its objects. The variables for a Service of this name would look like a member's flags. */
+/**
+ * The name of the release and its objects. The variables for a Service of this name would look like a member's flags.
+ */
 export const NAME = "etcd";
 
 type Values = Readonly<Record<string, unknown>>;

@@ -85,7 +85,8 @@ export const secured: Scenario = async (namespace, step) => {
   await step("two of three volumes are lost: the empty pods wait, and begin no second cluster", async () => {
     survived = [...witness.acknowledged];
     await witness.verify();
-    // The claims are deleted while all pods are stopped. Otherwise one member could be replaced before the other is lost.
+    // The claims are deleted while all pods are stopped. Otherwise one member could be replaced before the other is
+    // lost.
     await release.apply("upgrade", { replicas: 0 });
     await release.ready(0);
     await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members/);

@@ -44,8 +44,8 @@ export class Witness implements AsyncDisposable {
   }
 
   /**
-   * Checks that writes succeed, and that the release's pods are exactly the members of one cluster. Each must have all `keys`, by default
-   * every acknowledged one. Resolves with the members' ids, in the order of the pods.
+   * Checks that writes succeed, and that the release's pods are exactly the members of one cluster. Each must have all
+   * `keys`, by default every acknowledged one. Resolves with the members' ids, in the order of the pods.
    */
   async verify(keys: readonly string[] = this.acknowledged): Promise<readonly bigint[]> {
     const before = this.acknowledged.length;

@@ -54,7 +54,9 @@ export class Watcher {
     this.#program = this.#start(1);
   }
 
-  /** Stops the members in order. The first one misses writes that the watcher has seen, one of them with a short lease. */
+  /**
+   * Stops the members in order. The first one misses writes that the watcher has seen, one of them with a short lease.
+   */
   async stopWhileWriting([lagging, writer, last]: readonly [Host, Host, Host]): Promise<void> {
     await lagging.member.stop("SIGTERM");
     await this.#put(writer);

@@ -177,8 +177,8 @@ const rangeSchema = z.object({ kvs: z.array(z.object({ key: base64, value: base6
 let probes = 0;
 
 /**
- * Checks that exactly these members form one cluster, as voters at their own addresses. It accepts a write, and each member returns that write and
- * the data of `putData`. Returns the cluster's ID.
+ * Checks that exactly these members form one cluster, as voters at their own addresses. It accepts a write, and each
+ * member returns that write and the data of `putData`. Returns the cluster's ID.
  */
 export async function assertCluster(hosts: readonly [Host, ...Host[]]): Promise<string> {
   const [{ machine }] = hosts;

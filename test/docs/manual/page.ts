@@ -11,13 +11,18 @@ export interface Step {
   readonly shown: string | undefined;
 }
 
-/** A block in `sh` is a script, one in `console` has `$ commands` with their output, and one in `text` is a log message. */
+/**
+ * A block in `sh` is a script, one in `console` has `$ commands` with their output, and one in `text` is a log message.
+ */
 export interface Block {
   readonly language: string;
   readonly text: string;
 }
 
-/** The blocks of each section that has some, by heading. Text before the first section has the page's title as its heading. */
+/**
+ * The blocks of each section that has some, by heading. Text before the first section has the page's title as its
+ * heading.
+ */
 export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> {
   const sections = new Map<string, Block[]>();
   let heading = "";

@@ -1,4 +1,5 @@
-// Declares a test for each procedure of the operator's pages, and checks that no section with a code block lacks a test.
+// Declares a test for each procedure of the operator's pages, and checks that no section with a code block lacks a
+// test.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Site } from "./operator.ts";

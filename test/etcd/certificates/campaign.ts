@@ -66,8 +66,8 @@ export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promis
 }
 
 /**
- * On a busy machine, a member may give up a connection that it would have accepted. It never does the reverse. So offers with a wrong result are
- * tried again by themselves, and count as admitted if any run admits them.
+ * On a busy machine, a member may give up a connection that it would have accepted. It never does the reverse. So
+ * offers with a wrong result are tried again by themselves, and count as admitted if any run admits them.
  */
 async function compareSeed(seed: number, previous: string): Promise<readonly Comparison[]> {
   const pki = generatePki(seed);
@@ -104,8 +104,9 @@ async function runAll(pki: Pki, checkout: string): Promise<Run> {
 }
 
 /**
- * etcd refuses a caller that sends a CA with the serial number of a revoked certificate, even one that another CA revoked. If that CA is in the
- * member's CA file, the same caller gets in by not sending it. So etcd does trust this identity.
+ * etcd refuses a caller that sends a CA with the serial number of a revoked certificate, even one that another CA
+ * revoked. If that CA is in the member's CA file, the same caller gets in by not sending it. So etcd does trust this
+ * identity.
  */
 async function askWithoutTrusted(pki: Pki): Promise<Outcome> {
   const isCollision = (ca: Offer["leaf"]): boolean =>
@@ -157,7 +158,8 @@ function classify(
       ? right("admitted between members with a warning, as by 915ba75")
       : wrong("admitted without a warning");
   }
-  // On Node 24, 915ba75 doesn't see the CAs that a caller sends. It does refuse to call such a member, so no cluster can depend on this.
+  // On Node 24, 915ba75 doesn't see the CAs that a caller sends. It does refuse to call such a member, so no cluster
+  // can depend on this.
   if (previous && role === "calling peer" && offer.sent.some((ca) => isRevoked(ca, pki)))
     return right("915ba75 admits a caller whose CA is revoked, and Keelson doesn't");
   if (previous) return wrong("915ba75 admits this member, and Keelson doesn't");

@@ -1,4 +1,5 @@
-// The certificates that etcd accepts and Keelson refuses, on purpose. docs/reference/etcd-compatibility.md lists the same.
+// The certificates that etcd accepts and Keelson refuses, on purpose. docs/reference/etcd-compatibility.md lists the
+// same.
 import { type Issued, REQUIRES_POLICY } from "../../support/pki/issuer.ts";
 import type { Offer, Pki } from "./generate.ts";
 import type { Role } from "./verifiers.ts";

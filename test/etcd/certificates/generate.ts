@@ -1,6 +1,8 @@
-// Generates a PKI from a seed: CAs, the certificates that they sign, a revocation list, allowed names, and the style of the files.
+// Generates a PKI from a seed: CAs, the certificates that they sign, a revocation list, allowed names, and the style of
+// the files.
 //
-// The seed decides everything but the keys. Most certificates are sound or have one peculiarity, so that both verdicts are frequent.
+// The seed decides everything but the keys. Most certificates are sound or have one peculiarity, so that both verdicts
+// are frequent.
 import type { KeyObject } from "node:crypto";
 import { Prng } from "../../../src/base/index.ts";
 import { NULL, octets, oid, sequence, value } from "../../support/pki/der-writer.ts";

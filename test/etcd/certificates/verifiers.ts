@@ -12,7 +12,9 @@ import { PLAIN } from "../../support/pki/pem-styles.ts";
 import type { Offer, Pki } from "./generate.ts";
 import { type Bait, isServed, serveOffer } from "./probes.ts";
 
-/** The role in which a certificate is offered. "server" is verified by etcdctl or our client, the others by a member. */
+/**
+ * The role in which a certificate is offered. "server" is verified by etcdctl or our client, the others by a member.
+ */
 export const ROLES = ["client", "server", "calling peer", "called peer"] as const;
 
 export type Role = (typeof ROLES)[number];

@@ -29,7 +29,8 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
   const cluster = await Cluster.start({ product: "keelson" });
   t.after(() => cluster.stop());
   const proxy = await startProxy(t, cluster);
-  // A proxy makes all its watches on one stream, with the token of the first one. So the user who watches gets a proxy of her own.
+  // A proxy makes all its watches on one stream, with the token of the first one. So the user who watches gets a proxy
+  // of her own.
   const annsProxy = await startProxy(t, cluster);
   const clientsOf = (credentials?: Credentials): Clients => {
     const { endpoint } = credentials?.user === "ann" ? annsProxy : proxy;

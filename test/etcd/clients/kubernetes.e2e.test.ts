@@ -1,5 +1,5 @@
-// A Kubernetes API server keeps its watches, and so its caches, while members fail. If one of them is cancelled, it lists all objects of that
-// kind again, and terminates the watches of its own clients.
+// A Kubernetes API server keeps its watches, and so its caches, while members fail. If one of them is cancelled, it
+// lists all objects of that kind again, and terminates the watches of its own clients.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -32,7 +32,8 @@ test(`kube-apiserver against ${product}`, { skip, timeout: 600_000 }, async () =
     await leader.ready();
   }
 
-  // The cache doesn't learn of this write to another kind of object. It serves the list once a progress notification has arrived.
+  // The cache doesn't learn of this write to another kind of object. It serves the list once a progress notification
+  // has arrived.
   await server.create("other-kind", { kind: "secrets" });
   assert.deepEqual(await server.list(), created);
   const cachedLists = /consistent_read_total\{fallback="false".*resource="configmaps",success="true"\}/;

@@ -1,5 +1,5 @@
-// Patroni elects a PostgreSQL leader through the database, keeps it when a member of the database is killed, and elects another when the
-// leader's node is.
+// Patroni elects a PostgreSQL leader through the database, keeps it when a member of the database is killed, and elects
+// another when the leader's node is.
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import path from "node:path";

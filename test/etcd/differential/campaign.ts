@@ -1,4 +1,5 @@
-// Many sequences on one pair of servers; what differs is shrunk and written as a report with the command that repeats it.
+// Many sequences on one pair of servers; what differs is shrunk and written as a report with the command that repeats
+// it.
 import { fileURLToPath } from "node:url";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";

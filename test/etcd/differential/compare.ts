@@ -117,13 +117,14 @@ class Run {
 
   async #watch(operation: Extract<Operation, { kind: "watch" }>, at: number): Promise<Difference | undefined> {
     const { request } = operation;
-    // What a watcher says before it is canceled depends on how far it is; and only one that is up to date lets a progress request be
-    // answered.
+    // What a watcher says before it is canceled depends on how far it is; and only one that is up to date lets a
+    // progress request be answered.
     const isTimed =
       request.progress_request !== undefined || (request.cancel_request !== undefined && this.#isCatchingUp);
     const early = isTimed ? await this.#settle(at) : undefined;
     if (early !== undefined) return early;
-    // 3.4.23 answers a progress request while a watcher waits for a revision that is yet to come, newer ones and ours do not.
+    // 3.4.23 answers a progress request while a watcher waits for a revision that is yet to come, newer ones and ours
+    // do not.
     if (request.progress_request !== undefined && this.#latestStart > this.#revision) return undefined;
     // etcd 3.5 never answers one on a stream that has lost a watcher to a compaction; 3.4.23 and ours do.
     if (request.progress_request !== undefined && this.#pair.left.watch.hasLost) return undefined;

@@ -1,15 +1,16 @@
-// The intended differences from Debian's etcd, 3.4.23 to 3.5.30. The random sequences keep away from most of these requests, since a
-// request that only one of two servers carries out would make them differ ever after; the tests check each by itself.
+// The intended differences from Debian's etcd, 3.4.23 to 3.5.30. The random sequences keep away from most of these
+// requests, since a request that only one of two servers carries out would make them differ ever after; the tests check
+// each by itself.
 //
 // The sequences also leave out:
 //   - an empty `range_end` that is written out: etcd reads it as "to the end" in some requests, and no client sends it
 //   - deletions at exactly the compacted revision: 3.4.23 drops their tombstones, newer versions and ours keep them
 //   - a compaction at a revision that deleted a key and put it again: 3.5.30 exits at the next read of that key
-// What differs between members of etcd is not compared: ids, the term, and the order of leases and of a lease's keys, which etcd takes from a hash
-// table. A remaining TTL may differ by two seconds.
+// What differs between members of etcd is not compared: ids, the term, and the order of leases and of a lease's keys,
+// which etcd takes from a hash table. A remaining TTL may differ by two seconds.
 //
-// One difference is a mistake of etcd 3.4.23 and shows with `--size 3` (seeds 5262 and 5321): asked through a follower, it lists a key among a lease's
-// keys that a refused transaction would have put.
+// One difference is a mistake of etcd 3.4.23 and shows with `--size 3` (seeds 5262 and 5321): asked through a follower,
+// it lists a key among a lease's keys that a refused transaction would have put.
 
 import type { AnyMessage } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";

@@ -1,8 +1,10 @@
-// The requests that etcd 3.4.23 accepts and newer versions refuse: calls without signing in (CVE-2026-33413), parts of transactions that nothing checked
-// (CVE-2026-33343, CVE-2026-44283), watches of more keys than the user may read (GHSA-xg4h-6gfc-h4m8), compactions, permissions of no keys.
+// The requests that etcd 3.4.23 accepts and newer versions refuse: calls without signing in (CVE-2026-33413), parts of
+// transactions that nothing checked (CVE-2026-33343, CVE-2026-44283), watches of more keys than the user may read
+// (GHSA-xg4h-6gfc-h4m8), compactions, permissions of no keys.
 //
-// 3.4.23 is still the judge. It does check the plain reads and writes that such a request consists of, so it is asked for these, in the branch of a
-// transaction that isn't taken. Our server must refuse what is refused there, with the same code and text, and carry out the rest.
+// 3.4.23 is still the judge. It does check the plain reads and writes that such a request consists of, so it is asked
+// for these, in the branch of a transaction that isn't taken. Our server must refuse what is refused there, with the
+// same code and text, and carry out the rest.
 import type { Message } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
 import { BY_KEEPER, type Said, type Side } from "./side.ts";
@@ -23,7 +25,10 @@ export class Judge {
     this.#etcd = etcd;
   }
 
-  /** Why the holder of a token has to be refused what 3.4.23 doesn't check; undefined: it is allowed, or 3.4.23 does check it. */
+  /**
+   * Why the holder of a token has to be refused what 3.4.23 doesn't check; undefined: it is allowed, or 3.4.23 does
+   * check it.
+   */
   refusalOf(operation: Exclude<Operation, { kind: "raw" }>, token: string | undefined): Promise<Refused | undefined> {
     if (operation.kind === "call") return this.#refusalOfCall(operation, token);
     const request = operation.request.create_request ?? {};
@@ -77,7 +82,8 @@ export class Judge {
   }
 
   async #refusalOfTxn(call: Extract<Call, { rpc: "Txn" }>, token: string | undefined): Promise<Refused | undefined> {
-    // A mistake in the request is told first. So that nothing is carried out, it is looked for with a token that no one has.
+    // A mistake in the request is told first. So that nothing is carried out, it is looked for with a token that no one
+    // has.
     const mistake = await this.#say(call, this.#etcd.tokenOf({ user: "", token: "forged" }));
     if (mistake !== undefined && mistake.failure !== INVALID_TOKEN) return mistake;
     return this.#refusalOfAll(await this.#partsOf(call.request), token);

@@ -16,8 +16,8 @@ export type Call = {
 }[Rpc];
 
 /**
- * One step of a sequence. In requests, revisions from 1 to 999,999 count from a little before the sequence's beginning (see
- * `resolve`), and lease ids from AUTO_LEASE on are those that the server chose itself.
+ * One step of a sequence. In requests, revisions from 1 to 999,999 count from a little before the sequence's beginning
+ * (see `resolve`), and lease ids from AUTO_LEASE on are those that the server chose itself.
  */
 export type Operation =
   | Call
@@ -30,7 +30,10 @@ export type Operation =
 export const AUTO_LEASE = 900_000_000;
 
 export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff"];
-/** Never the empty one: etcd takes an empty range_end that is written out for the end of all keys, which no client sends. */
+/**
+ * Never the empty one: etcd takes an empty range_end that is written out for the end of all keys, which no client
+ * sends.
+ */
 export const ENDS = [...KEYS, "\0", "ac", "d"];
 const VALUES = ["", "1", "2", "10", "\0\xff", "x".repeat(300)];
 const LEASES = [1, 2, 3, 0x7fffffffffffffffn];
@@ -251,8 +254,8 @@ export class OperationGenerator {
 }
 
 /**
- * A deletion of everything from a key on, and a put that keeps what a deleted key held, end a process of 3.4.23 when they are in one
- * transaction: the put then keeps nothing.
+ * A deletion of everything from a key on, and a put that keeps what a deleted key held, end a process of 3.4.23 when
+ * they are in one transaction: the put then keeps nothing.
  */
 function survivable(txn: Message<"TxnRequest">): Message<"TxnRequest"> {
   return operations(txn).some(({ request_delete_range }) => request_delete_range?.range_end === "\0")

@@ -5,7 +5,10 @@ import type { Operation } from "./operations.ts";
 /** Whether the two servers still differ on a sequence. */
 export type Fails = (operations: readonly Operation[]) => Promise<boolean>;
 
-/** A part of `operations` that still fails and cannot be made smaller one step at a time, or the best after so many runs or seconds. */
+/**
+ * A part of `operations` that still fails and cannot be made smaller one step at a time, or the best after so many runs
+ * or seconds.
+ */
 export async function shrink(
   operations: readonly Operation[],
   {

@@ -1,4 +1,5 @@
-// One of the two servers that are compared: calls it, listens to its watch stream, and writes what it says in a form without ids of its own.
+// One of the two servers that are compared: calls it, listens to its watch stream, and writes what it says in a form
+// without ids of its own.
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { type Answer, Channel, type Failure, type MessageStream } from "../../support/wire/channel.ts";
 import type { AnyMessage, AnyValue, Integer, Message } from "../../support/wire/messages.ts";
@@ -97,8 +98,8 @@ export class Side {
       at = Number((await this.mustCall("Put", { key: SENTINEL_KEY })).header?.revision);
       if (at > revision - 2) throw new Error(`${this.name} is at revision ${at}, should be at ${revision - 2}`);
     }
-    // Both servers have the same past, then: one put at the compacted revision. Not a deletion: what becomes of a tombstone at just the
-    // compacted revision depends on the version.
+    // Both servers have the same past, then: one put at the compacted revision. Not a deletion: what becomes of a
+    // tombstone at just the compacted revision depends on the version.
     await this.mustCall("DeleteRange", { key: SENTINEL_KEY });
     await this.mustCall("Put", { key: SENTINEL_KEY });
     await this.mustCall("Compact", { revision, physical: true });
@@ -120,7 +121,10 @@ export class Side {
     return caller && this.#tokens.get(caller.user)?.at(caller.token === "first" ? 0 : -1);
   }
 
-  /** Carries out one operation; of a watch operation the answer comes on the stream. `as`: with another token than that of its caller. */
+  /**
+   * Carries out one operation; of a watch operation the answer comes on the stream. `as`: with another token than that
+   * of its caller.
+   */
   async run(
     operation: Exclude<Operation, { kind: "watch" }>,
     as?: { readonly token: string | undefined },
@@ -145,8 +149,8 @@ export class Side {
   }
 
   /**
-   * Remembers that a compaction succeeded: whether the tombstones of just that revision remain differs between versions (3.4.23: no,
-   * newer ones: yes), so that watchers are not compared on them.
+   * Remembers that a compaction succeeded: whether the tombstones of just that revision remain differs between versions
+   * (3.4.23: no, newer ones: yes), so that watchers are not compared on them.
    */
   noteCompaction({ request }: Extract<Call, { rpc: "Compact" }>): void {
     this.watch.ignoreDeletionsAt(Number(this.#resolved(request as AnyMessage)["revision"]));
@@ -252,8 +256,8 @@ export class Side {
 type ResponseMessage<R extends Rpc> = Message<(typeof RPCS)[R]["response"]>;
 
 /**
- * Lists that etcd gives in the order of a hash table, or in one that only its leader knows: leases, and a lease's keys. And permissions, whose order
- * is open where they begin with the same key.
+ * Lists that etcd gives in the order of a hash table, or in one that only its leader knows: leases, and a lease's keys.
+ * And permissions, whose order is open where they begin with the same key.
  */
 const UNORDERED: { readonly [R in Rpc]?: string } = { LeaseLeases: "leases", LeaseTimeToLive: "keys", RoleGet: "perm" };
 
@@ -340,7 +344,9 @@ export class WatchTranscript {
     this.#ignored.add(revision);
   }
 
-  /** By watch id ("-1": the stream as a whole): answers and events in order; events of one response are told one by one. */
+  /**
+   * By watch id ("-1": the stream as a whole): answers and events in order; events of one response are told one by one.
+   */
   get said(): AnyMessage {
     const isTold = ({ type, kv }: AnyMessage): boolean =>
       type !== 1 || !this.#ignored.has(Number((kv as Message<"KeyValue"> | undefined)?.mod_revision));
@@ -365,7 +371,8 @@ export class WatchTranscript {
       this.#sentinels += events.filter(({ type }) => (type ?? 0) === 0).length;
     } else {
       this.#checkHeader(response);
-      // A response without events that wasn't requested is a progress notification, which the server may send at any time.
+      // A response without events that wasn't requested is a progress notification, which the server may send at any
+      // time.
       if (isControl) this.#note(String(id), this.#comparable({ ...rest, ...(header && { header }) } as AnyMessage));
       for (const event of events) this.#note(String(id), this.#comparable(event as AnyMessage));
     }

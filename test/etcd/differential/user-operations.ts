@@ -1,4 +1,5 @@
-// Random sequences about users: a cluster with a few of them and their roles, and then requests of all kinds by all of them.
+// Random sequences about users: a cluster with a few of them and their roles, and then requests of all kinds by all of
+// them.
 import { Prng } from "../../../src/base/index.ts";
 import type { AnyMessage, Message } from "../../support/wire/messages.ts";
 import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
@@ -137,8 +138,8 @@ class UserGenerator {
 }
 
 /**
- * The message without ranges that end before they begin. Nothing is in them, and whether etcd lets a user ask for one depends on the shape of the tree
- * that holds the permissions.
+ * The message without ranges that end before they begin. Nothing is in them, and whether etcd lets a user ask for one
+ * depends on the shape of the tree that holds the permissions.
  */
 function forwards<T extends object>(message: T): T {
   const { key, range_end, ...rest } = message as AnyMessage;

@@ -1,4 +1,5 @@
-// Runs a sequence about users on two servers, and finds where they first differ. `left` is etcd 3.4.23, corrected where it is known to be wrong.
+// Runs a sequence about users on two servers, and finds where they first differ. `left` is etcd 3.4.23, corrected where
+// it is known to be wrong.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AnyMessage, Message } from "../../support/wire/messages.ts";
@@ -176,8 +177,8 @@ class UserRun {
   }
 
   /**
-   * etcd replaces the type of a permission only if it is the first one that begins with its key. It adds another one otherwise, so that a user keeps
-   * what should have been taken away.
+   * etcd replaces the type of a permission only if it is the first one that begins with its key. It adds another one
+   * otherwise, so that a user keeps what should have been taken away.
    */
   async #forgetPermission(
     { request: { name = "", perm = {} } }: Extract<Call, { rpc: "RoleGrantPermission" }>,

@@ -1,4 +1,5 @@
-// Campaigns with made-up runs: what becomes of seeds that fail, throw, kill their worker or hang, and of a campaign that is cut short.
+// Campaigns with made-up runs: what becomes of seeds that fail, throw, kill their worker or hang, and of a campaign
+// that is cut short.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,5 @@
-// Shards merge into the report of a single run, for any seeds, number of shards and order; and what doesn't belong together is refused.
+// Shards merge into the report of a single run, for any seeds, number of shards and order; and what doesn't belong
+// together is refused.
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
@@ -72,7 +73,9 @@ function tallied(plan: Plan, order = new Prng(1)): CampaignReport {
   return written({ totals, samples, done, partlyDone: [], wallMs: 1_000, isInterrupted: false }, plan);
 }
 
-/** The report of a campaign with a worker process. With `isCut` it stops at its first failure, as if it had been killed. */
+/**
+ * The report of a campaign with a worker process. With `isCut` it stops at its first failure, as if it had been killed.
+ */
 async function executed(
   plan: Plan,
   { earlier, isCut = false }: { earlier?: CampaignReport; isCut?: boolean } = {},

@@ -1,4 +1,5 @@
-// The parts of a campaign's report and summary that merging must reproduce exactly. docs/lab/shards.md lists the others.
+// The parts of a campaign's report and summary that merging must reproduce exactly. docs/lab/shards.md lists the
+// others.
 import type { CampaignReport } from "../../../src/lab/campaign/index.ts";
 
 /** As text, so that the order of fields counts. */

@@ -1,4 +1,5 @@
-// Histories in every format that the checker reads: what they mean, which verdict they get, and how malformed ones are told.
+// Histories in every format that the checker reads: what they mean, which verdict they get, and how malformed ones are
+// told.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

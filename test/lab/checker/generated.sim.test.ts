@@ -1,4 +1,5 @@
-// Histories whose verdict is known because of how they were made, malformed ones by chance, and the models against trying every order.
+// Histories whose verdict is known because of how they were made, malformed ones by chance, and the models against
+// trying every order.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

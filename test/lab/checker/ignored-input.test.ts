@@ -1,4 +1,5 @@
-// A verdict never rests on input that was silently ignored: misspelt, extra and repeated fields, and values that no model reads.
+// A verdict never rests on input that was silently ignored: misspelt, extra and repeated fields, and values that no
+// model reads.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -74,7 +75,8 @@ for (const { name, records, write, firstLine } of FORMATS) {
           const found = verdict(text);
           if (/^\d+: /.test(found)) continue;
           assert.notDeepEqual(warnings(text), [], text);
-          // Nothing but the warning can show that every key has a foreign name, or that a trace's line has a foreign type.
+          // Nothing but the warning can show that every key has a foreign name, or that a trace's line has a foreign
+          // type.
           const isUndetectable = (from === "key" && to === "other") || (from === "type" && write === trace);
           if (!isUndetectable) assert.equal(found, right, text);
         }

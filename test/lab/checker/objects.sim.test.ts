@@ -1,4 +1,5 @@
-// Counters, sets, queues and locks that know their owner: against every order on small histories, and on long ones made from true objects.
+// Counters, sets, queues and locks that know their owner: against every order on small histories, and on long ones made
+// from true objects.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

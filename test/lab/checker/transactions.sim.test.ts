@@ -1,4 +1,5 @@
-// Transactions: against every order on small histories, and on long ones whose verdict is known because of how they were made.
+// Transactions: against every order on small histories, and on long ones whose verdict is known because of how they
+// were made.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

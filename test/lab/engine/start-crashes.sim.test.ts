@@ -21,7 +21,9 @@ const CHANGES_MAX = 14;
 /** Each decides differently what a crash takes. */
 const SEEDS = 6;
 
-/** Starts a process, and crashes it after that many changes, or else once its member runs. Returns why it has exited. */
+/**
+ * Starts a process, and crashes it after that many changes, or else once its member runs. Returns why it has exited.
+ */
 async function start(
   disk: VirtualFiles,
   {

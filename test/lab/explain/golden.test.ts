@@ -1,4 +1,5 @@
-// Explanations of the stored runs in traces/, word for word. The expected text is in golden/; `npm run golden` rewrites it.
+// Explanations of the stored runs in traces/, word for word. The expected text is in golden/; `npm run golden` rewrites
+// it.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";

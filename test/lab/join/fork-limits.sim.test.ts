@@ -1,7 +1,7 @@
 // The limits of fork detection that docs/reference/disk-rollback.md lists. If a limit is lifted, correct that page.
 //
-// All volumes are restored. Only the newer member's volume has the key NEWER. The two older members start first, elect a
-// leader, and put the key OLDER.
+// All volumes are restored. Only the newer member's volume has the key NEWER. The two older members start first, elect
+// a leader, and put the key OLDER.
 import assert from "node:assert/strict";
 import { encodeText } from "../../../src/base/index.ts";
 import { peerClusterId } from "../../../src/db/join/index.ts";

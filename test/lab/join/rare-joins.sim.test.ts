@@ -1,5 +1,5 @@
-// Situations of the system `join` that few seeds reach. Each has a written plan, in which a seed only chooses the victim
-// and the delays.
+// Situations of the system `join` that few seeds reach. Each has a written plan, in which a seed only chooses the
+// victim and the delays.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
-// The simulator erases a disk only if the cluster can do without it. Otherwise the liveness phase would blame Raft for a lost quorum.
+// The simulator erases a disk only if the cluster can do without it. Otherwise the liveness phase would blame Raft for
+// a lost quorum.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { type Decision, defaultSettings, runScenario } from "../../../src/lab/simulator/index.ts";

@@ -1,4 +1,5 @@
-// The model oracle in runs that no seed draws, but that a scenario file or the playground can describe. Planted bugs show that it can fail.
+// The model oracle in runs that no seed draws, but that a scenario file or the playground can describe. Planted bugs
+// show that it can fail.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaLimits } from "../../../src/db/replica/index.ts";
@@ -90,8 +91,8 @@ test("the model doesn't change a run", () => {
   assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
 });
 
-// The leader may not say "not found" before a quorum has confirmed it. Meanwhile it applies the grant. The put arrives in
-// that same turn and occupies the disk, so the waiting request renews the lease only in a later turn.
+// The leader may not say "not found" before a quorum has confirmed it. Meanwhile it applies the grant. The put arrives
+// in that same turn and occupies the disk, so the waiting request renews the lease only in a later turn.
 test("a renewal that arrives before its lease's grant extends the lease in a later turn", () => {
   const calm = scenarioWith([]);
   const { violation, coverage } = runScenario({

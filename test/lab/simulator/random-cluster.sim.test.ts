@@ -1,5 +1,5 @@
-// Clusters under random faults, of the bare core and of whole members. Size, limits, load and faults differ from seed to seed. Every rule is checked
-// at every event, and in the end everything heals and the cluster must recover.
+// Clusters under random faults, of the bare core and of whole members. Size, limits, load and faults differ from seed
+// to seed. Every rule is checked at every event, and in the end everything heals and the cluster must recover.
 //
 //   KEELSON_SEED=17       runs one seed
 //   KEELSON_SEEDS=1..500  runs a range instead of the default one

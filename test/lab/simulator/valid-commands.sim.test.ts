@@ -1,5 +1,5 @@
-// Whatever passes validation applies, in any state: on the member that proposed it, on those that decode it from the log,
-// and after a restart. Unlike the simulator's calls, these commands carry the extremes of every number and text.
+// Whatever passes validation applies, in any state: on the member that proposed it, on those that decode it from the
+// log, and after a restart. Unlike the simulator's calls, these commands carry the extremes of every number and text.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

@@ -1,4 +1,5 @@
-// docs/reference/trace-format.md: its examples are traces, it names what there is, and its expression is the one that is used.
+// docs/reference/trace-format.md: its examples are traces, it names what there is, and its expression is the one that
+// is used.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -1,4 +1,5 @@
-// `keelson trace export`: each output is held against the rules of its format, over whole runs with crashes and partitions.
+// `keelson trace export`: each output is held against the rules of its format, over whole runs with crashes and
+// partitions.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

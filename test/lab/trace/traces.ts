@@ -1,4 +1,5 @@
-// Traces for the tests: a small one by hand, and those of whole runs in virtual time; and the command line as a user calls it.
+// Traces for the tests: a small one by hand, and those of whole runs in virtual time; and the command line as a user
+// calls it.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,5 @@
-// Planted bugs of a blind test. A language model wrote them from the product's code, without reading the simulator or this catalogue.
+// Planted bugs of a blind test. A language model wrote them from the product's code, without reading the simulator or
+// this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "patches">[] = [

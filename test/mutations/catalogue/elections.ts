@@ -6,7 +6,9 @@ const VOTES = "src/raft/handlers/election-messages.ts";
 const RECEIVE = "src/raft/receive.ts";
 const INVARIANTS = "src/raft/invariants.ts";
 
-/** Who makes such a mistake has not asserted its opposite either; so the oracles have to notice, not the node itself. */
+/**
+ * Who makes such a mistake has not asserted its opposite either; so the oracles have to notice, not the node itself.
+ */
 export function withoutAssertion(find: string): Patch {
   return { file: INVARIANTS, find, replace: "" };
 }

@@ -1,4 +1,5 @@
-// Planted bugs of a whole member: proposals and their outcomes, reads, applying, stores from the leader, its place in the log.
+// Planted bugs of a whole member: proposals and their outcomes, reads, applying, stores from the leader, its place in
+// the log.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 

@@ -1,4 +1,5 @@
-// Planted bugs that were devised from src/raft alone, without this catalogue. Of some sixty, these are the ones that were new.
+// Planted bugs that were devised from src/raft alone, without this catalogue. Of some sixty, these are the ones that
+// were new.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const MEMBERSHIP = "src/raft/membership.ts";

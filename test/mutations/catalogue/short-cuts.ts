@@ -1,5 +1,5 @@
-// Planted bugs in what saves round trips: a follower's read, the put that grants a lock's lease, and puts with a TTL. Each
-// removes one condition of safety.
+// Planted bugs in what saves round trips: a follower's read, the put that grants a lock's lease, and puts with a TTL.
+// Each removes one condition of safety.
 import type { Patch, PlantedBug, System } from "../planted-bug.ts";
 
 const READ_INDEX = "src/raft/read-index.ts";

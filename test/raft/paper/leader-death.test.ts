@@ -1,4 +1,5 @@
-// An addition to the paper: a follower that knows that its leader is dead need not wait for its election timeout (src/raft/leader-death.ts).
+// An addition to the paper: a follower that knows that its leader is dead need not wait for its election timeout
+// (src/raft/leader-death.ts).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { append, one, only, preVote, requestVote } from "./messages.ts";

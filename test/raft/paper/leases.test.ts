@@ -1,4 +1,5 @@
-// Dissertation §6.4.1: reads under a leader lease, without a message. The lease counts from the time of sending, by the clock.
+// Dissertation §6.4.1: reads under a leader lease, without a message. The lease counts from the time of sending, by the
+// clock.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";

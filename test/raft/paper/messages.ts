@@ -1,4 +1,5 @@
-// The messages and logs that the tests speak of: a few words make a whole message, and pick the expected one out of many.
+// The messages and logs that the tests speak of: a few words make a whole message, and pick the expected one out of
+// many.
 import assert from "node:assert/strict";
 import type {
   AppendEntries,

@@ -1,4 +1,5 @@
-// The node's read-only views for its host: snapshots to be written, refusals to expect, and the leader according to the clock.
+// The node's read-only views for its host: snapshots to be written, refusals to expect, and the leader according to the
+// clock.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MembershipChange, membershipOf, type SliceBounds } from "../../../src/raft/index.ts";

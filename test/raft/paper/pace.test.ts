@@ -1,4 +1,5 @@
-// The leader's pacing: when it sends, to which peers, and which must reply. It affects speed and traffic, not safety (replication.ts, progress.ts).
+// The leader's pacing: when it sends, to which peers, and which must reply. It affects speed and traffic, not safety
+// (replication.ts, progress.ts).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";

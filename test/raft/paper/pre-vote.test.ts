@@ -1,4 +1,5 @@
-// Dissertation §9.6 (PreVote) and §6.2 (CheckQuorum): no server disrupts a working leader, and a leader without a quorum steps down.
+// Dissertation §9.6 (PreVote) and §6.2 (CheckQuorum): no server disrupts a working leader, and a leader without a
+// quorum steps down.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { accepted, append, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";

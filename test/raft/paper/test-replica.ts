@@ -1,4 +1,5 @@
-// One node on a test bench: a shell in memory that does what Ready says, in order, and answers as well-behaved peers would.
+// One node on a test bench: a shell in memory that does what Ready says, in order, and answers as well-behaved peers
+// would.
 import assert from "node:assert/strict";
 import {
   durabilityPromisedBy,
@@ -30,7 +31,9 @@ export interface Setup extends Partial<RaftConfig> {
   readonly logger?: Logger;
 }
 
-/** A node and its shell. Every input is followed by all the work that it brings; the messages of that work are returned. */
+/**
+ * A node and its shell. Every input is followed by all the work that it brings; the messages of that work are returned.
+ */
 export class TestReplica {
   readonly node: RaftNode;
   readonly disk: { hardState: HardState; snapshot: Snapshot | undefined; entries: Entry[] };
@@ -145,7 +148,10 @@ export function settle(replica: TestReplica, messages: readonly Message[], from?
   return all;
 }
 
-/** Elects the node with the votes of `from` (default: all peers), and stops as soon as it leads. Returns its first messages as leader. */
+/**
+ * Elects the node with the votes of `from` (default: all peers), and stops as soon as it leads. Returns its first
+ * messages as leader.
+ */
 export function elect(replica: TestReplica, from?: readonly NodeId[]): Message[] {
   let messages: Message[] = [];
   const leads = () => replica.status.role === "leader";

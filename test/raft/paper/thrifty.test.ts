@@ -1,4 +1,5 @@
-// Thrifty replication: §5.3 with as few messages as a majority needs. The safety rules are the same; these are the sentences of config.ts.
+// Thrifty replication: §5.3 with as few messages as a majority needs. The safety rules are the same; these are the
+// sentences of config.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AppendEntries, Message } from "../../../src/raft/index.ts";

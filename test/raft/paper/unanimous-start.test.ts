@@ -1,4 +1,5 @@
-// An addition to the paper: after its start, a node waits for the pre-votes of all voters (src/raft/unanimous-start.ts).
+// An addition to the paper: after its start, a node waits for the pre-votes of all voters
+// (src/raft/unanimous-start.ts).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Message, membershipOf, RaftNode } from "../../../src/raft/index.ts";

@@ -1,4 +1,5 @@
-// Reads a scenario: blocks of commands, each followed by `----` and the trace that they give. Gives the same text with the real traces.
+// Reads a scenario: blocks of commands, each followed by `----` and the trace that they give. Gives the same text with
+// the real traces.
 import { assert } from "../../../src/base/index.ts";
 import type { Entry, MembershipChange, ProposeResult, RaftNode, RequestResult } from "../../../src/raft/index.ts";
 import { textOfEntry, textOfMembership, textOfRole } from "./notation.ts";
@@ -6,7 +7,10 @@ import { ScenarioCluster } from "./scenario-cluster.ts";
 
 const SEPARATOR = "----";
 
-/** Runs a scenario and gives its text with what really happens after each `----`. Throws Error that names the line of a bad command. */
+/**
+ * Runs a scenario and gives its text with what really happens after each `----`. Throws Error that names the line of a
+ * bad command.
+ */
 export function runScenario(text: string): string {
   const scenario = new Scenario();
   const lines = text.split("\n");

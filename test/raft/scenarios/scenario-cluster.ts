@@ -70,7 +70,9 @@ export class ScenarioCluster {
     this.#now += ms;
   }
 
-  /** Delivers what is under way, and what that causes, until the network is quiet; with a link: only what is on it now. */
+  /**
+   * Delivers what is under way, and what that causes, until the network is quiet; with a link: only what is on it now.
+   */
   deliver(link?: string): void {
     const only = link === undefined ? undefined : new Set(this.#messages.filter((message) => linkOf(message) === link));
     for (let count = 0; count < DELIVERIES_MAX; count++) {

@@ -1,4 +1,5 @@
-// One replica of a scenario: a RaftNode, a disk that can stand still, and a state machine that lists the commands it applied.
+// One replica of a scenario: a RaftNode, a disk that can stand still, and a state machine that lists the commands it
+// applied.
 import { assert } from "../../../src/base/index.ts";
 import {
   type Entry,

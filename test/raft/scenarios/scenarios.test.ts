@@ -1,5 +1,6 @@
-// Each .txt file below this folder is a scenario: commands, then `----`, then exactly what happens. They are meant to be read, by people
-// who learn Raft and in review. After a change that is meant to change them, rewrite the traces and review the difference:
+// Each .txt file below this folder is a scenario: commands, then `----`, then exactly what happens. They are meant to
+// be read, by people who learn Raft and in review. After a change that is meant to change them, rewrite the traces and
+// review the difference:
 //
 //   npm run golden
 //

@@ -1,7 +1,9 @@
-// The access matrix: every RPC and HTTP route, by every transport, as every kind of caller, at a member in every state. No answer may contain a
-// marked secret, no call may be accepted without its credentials, and the cluster must not change.
+// The access matrix: every RPC and HTTP route, by every transport, as every kind of caller, at a member in every state.
+// No answer may contain a marked secret, no call may be accepted without its credentials, and the cluster must not
+// change.
 //
-// Root then makes the same calls. It must see the secrets and cause the changes, which proves that the requests and the checks work.
+// Root then makes the same calls. It must see the secrets and cause the changes, which proves that the requests and the
+// checks work.
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";

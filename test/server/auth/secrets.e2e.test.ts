@@ -1,4 +1,5 @@
-// Passwords, tokens, values and private keys appear in nothing that a member prints or shows, whatever is done with them (as in CVE-2021-28235).
+// Passwords, tokens, values and private keys appear in nothing that a member prints or shows, whatever is done with
+// them (as in CVE-2021-28235).
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";

@@ -1,4 +1,5 @@
-// --initial-cluster-state=auto with real processes. The simulator's system "join" covers the races; these tests cover files, ports and guards.
+// --initial-cluster-state=auto with real processes. The simulator's system "join" covers the races; these tests cover
+// files, ports and guards.
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";

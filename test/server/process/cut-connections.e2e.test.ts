@@ -1,4 +1,5 @@
-// No connection ends a member or a page server: valid exchanges are pipelined, cut at generated points, and then closed or reset.
+// No connection ends a member or a page server: valid exchanges are pipelined, cut at generated points, and then closed
+// or reset.
 //
 //   KEELSON_SEED=17 KEELSON_CASES=20000   draws other cases, and more
 import assert from "node:assert/strict";

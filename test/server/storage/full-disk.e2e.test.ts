@@ -8,14 +8,18 @@ import { Client } from "../../../src/client/index.ts";
 import { dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 
-/** Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start writes. */
+/**
+ * Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start
+ * writes.
+ */
 const FILE_BLOCKS = { running: 34_816, starting: 64 };
 const VALUE = Buffer.alloc(200_000, "x");
 const PUTS_MAX = 400;
 
 /**
- * Leaves the remains of an unfinished write at the end of the log, so that the next start has to rewrite the last segment. A member can't see
- * `ulimit -f` in advance, as it sees a full file system, and a log that happened to be clean would start without any large write.
+ * Leaves the remains of an unfinished write at the end of the log, so that the next start has to rewrite the last
+ * segment. A member can't see `ulimit -f` in advance, as it sees a full file system, and a log that happened to be
+ * clean would start without any large write.
  */
 function tearLog(dataDir: string): void {
   const { wal } = dataLayout({ dataDir, walDir: undefined });

@@ -1,4 +1,5 @@
-// A cluster that lost its majority for good: what one member holds is saved from its files, and goes on as a cluster of one.
+// A cluster that lost its majority for good: what one member holds is saved from its files, and goes on as a cluster of
+// one.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

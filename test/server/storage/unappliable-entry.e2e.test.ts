@@ -1,8 +1,9 @@
 // Logs with an entry that stops, or once stopped, every member that applies it.
 //
-// Release 0.2.0 (59485f49) wrote the fixture, the directory of a single member. It received a put of "a", a transaction,
-// a put of "c", and the same transaction again. That one deletes all keys from "a" on, and then creates "b" or, if "b"
-// existed, puts it with `ignore_lease`. The release executed it the first time, and crashed the second time.
+// Release 0.2.0 (59485f49) wrote the fixture, the directory of a single member. It received a put of "a", a
+// transaction, a put of "c", and the same transaction again. That one deletes all keys from "a" on, and then creates
+// "b" or, if "b" existed, puts it with `ignore_lease`. The release executed it the first time, and crashed the second
+// time.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";

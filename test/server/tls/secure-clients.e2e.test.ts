@@ -1,4 +1,5 @@
-// A member that serves clients over TLS, with the programs that people use: etcdctl, and curl as browsers and probes do.
+// A member that serves clients over TLS, with the programs that people use: etcdctl, and curl as browsers and probes
+// do.
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";

@@ -12,8 +12,8 @@ import { TestAuthority } from "../../support/pki/openssl-authority.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 /**
- * Puts a key again and again until `stop`, which resolves when the number of puts is right. The member that handles a put may stop and leave its
- * outcome unknown; every other failure rejects `stop`.
+ * Puts a key again and again until `stop`, which resolves when the number of puts is right. The member that handles a
+ * put may stop and leave its outcome unknown; every other failure rejects `stop`.
  */
 function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
   let isStopped = false;
@@ -52,7 +52,10 @@ async function restartEach(cluster: Cluster, change: (flags: readonly string[]) 
   }
 }
 
-/** The status with which the peer port answers a question without TLS and without a proof; undefined: the connection fails. */
+/**
+ * The status with which the peer port answers a question without TLS and without a proof; undefined: the connection
+ * fails.
+ */
 function askPlainly(peerUrl: string): Promise<number | undefined> {
   return new Promise((resolve) => {
     const request = http.get(`${peerUrl.replace("https", "http")}/members`, { agent: false }, (response) => {

@@ -1,4 +1,5 @@
-// Members that share a wildcard certificate, and find each other in /etc/hosts. They run in namespaces with their own hosts file and no network.
+// Members that share a wildcard certificate, and find each other in /etc/hosts. They run in namespaces with their own
+// hosts file and no network.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";

@@ -128,8 +128,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * A further member on 127.0.0.1, with the flags to join the initial members and no others. The test adds its `peerUrl` to the cluster, and
-   * starts it. `stop` kills it.
+   * A further member on 127.0.0.1, with the flags to join the initial members and no others. The test adds its
+   * `peerUrl` to the cluster, and starts it. `stop` kills it.
    */
   async createJoiner(name: string): Promise<MemberProcess> {
     const { placements } = await onLoopback(1, undefined);
@@ -140,7 +140,10 @@ export class Cluster implements AsyncDisposable {
     return joiner;
   }
 
-  /** Waits until a member reports that it leads, and returns its index. With authentication on, the request needs a `token`. */
+  /**
+   * Waits until a member reports that it leads, and returns its index. With authentication on, the request needs a
+   * `token`.
+   */
   leader({ token, ...wait }: { readonly timeoutMs?: number; readonly token?: string } = {}): Promise<number> {
     return eventually(`the cluster in ${this.directory} has a leader`, () => this.#findLeader(token), wait);
   }

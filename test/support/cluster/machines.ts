@@ -1,7 +1,9 @@
-// Machines as Linux namespaces. Each has its own addresses, loopback, /etc and /var, and a network connects them to each other only.
-// They belong to a user namespace, so the test needs no privileges, and they disappear with their last process.
+// Machines as Linux namespaces. Each has its own addresses, loopback, /etc and /var, and a network connects them to
+// each other only. They belong to a user namespace, so the test needs no privileges, and they disappear with their last
+// process.
 //
-// A test either stays outside the network and runs scripts on the machines, or runs on the network's hub (`spawnOnHub`), where it can call them.
+// A test either stays outside the network and runs scripts on the machines, or runs on the network's hub
+// (`spawnOnHub`), where it can call them.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
@@ -16,8 +18,8 @@ const NEW_NETWORK = ["unshare", "--user", "--map-root-user", "--net"];
 const NEW_HUB = "ip link add name hub up type bridge";
 
 /**
- * Runs a command as the first process of a PID namespace: when it exits, the kernel kills all others. It is killed when its parent exits.
- * So nothing outlasts the test, even after `kill -9`.
+ * Runs a command as the first process of a PID namespace: when it exits, the kernel kills all others. It is killed when
+ * its parent exits. So nothing outlasts the test, even after `kill -9`.
  */
 const CONTAINED = [
   ...["setpriv", "--pdeathsig", "KILL", ...NEW_NETWORK],
@@ -53,7 +55,10 @@ function onHub(script: string): readonly [string, readonly string[]] {
   return [program, [...words, "sh", "-ec", `${setup}\n${script}`, "hub"]];
 }
 
-/** Starts a Node program on the hub of a new network, with an IPC channel. It reaches that network with `Network.fromHub`, and no other. */
+/**
+ * Starts a Node program on the hub of a new network, with an IPC channel. It reaches that network with
+ * `Network.fromHub`, and no other.
+ */
 export function spawnOnHub(file: string, ...parameters: readonly string[]): ChildProcess {
   const [program, words] = onHub('exec "$@"');
   return spawn(program, [...words, process.execPath, file, ...parameters], {

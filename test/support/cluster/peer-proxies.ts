@@ -1,5 +1,5 @@
-// TCP proxies in front of the members' peer ports, which can cut any directed link. The caller is identified by the process that owns its
-// socket, which works for both products. Linux only (/proc).
+// TCP proxies in front of the members' peer ports, which can cut any directed link. The caller is identified by the
+// process that owns its socket, which works for both products. Linux only (/proc).
 import net from "node:net";
 import type { Duplex } from "node:stream";
 import { portOf } from "./ports.ts";
@@ -63,8 +63,8 @@ export class PeerProxies {
   }
 
   /**
-   * Each direction of a new connection passes through a stream of `filterFor`. When a sender closes, the bytes that the stream still holds are
-   * lost, unless `flushes`.
+   * Each direction of a new connection passes through a stream of `filterFor`. When a sender closes, the bytes that the
+   * stream still holds are lost, unless `flushes`.
    */
   intercept(filterFor: (receiver: number | undefined) => Duplex, { flushes = false } = {}): void {
     this.#flushes = flushes;

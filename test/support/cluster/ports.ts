@@ -1,14 +1,18 @@
-// Free ports. The addresses of a cluster have to be known before its first member starts, and must still be free when a member restarts.
+// Free ports. The addresses of a cluster have to be known before its first member starts, and must still be free when a
+// member restarts.
 import dgram from "node:dgram";
 import net from "node:net";
 
 /**
- * Below the ports that Linux gives to outgoing connections (32768 and up): such a connection could take the port of a member that restarts.
- * Above 10080, the last port that `fetch` refuses.
+ * Below the ports that Linux gives to outgoing connections (32768 and up): such a connection could take the port of a
+ * member that restarts. Above 10080, the last port that `fetch` refuses.
  */
 const PORTS = { from: 11_000, to: 32_767 };
 
-/** `count` free ports of 127.0.0.1, all different. They are reserved until this process exits: no other test process gets them. */
+/**
+ * `count` free ports of 127.0.0.1, all different. They are reserved until this process exits: no other test process
+ * gets them.
+ */
 export function freePorts(count: number): Promise<readonly number[]> {
   return choose(count, 1);
 }

@@ -3,7 +3,10 @@ import path from "node:path";
 import { createAuthority, issueCertificate, writeCredentials } from "../../../src/server/certificates/index.ts";
 import type { CallerCertificates } from "../wire/certificates.ts";
 
-/** Makes certificates in `directory`: one for each member's hosts, and one for the user root. Returns each member's flags. */
+/**
+ * Makes certificates in `directory`: one for each member's hosts, and one for the user root. Returns each member's
+ * flags.
+ */
 export async function secureFlags(
   directory: string,
   hostsOfMembers: readonly (readonly string[])[],

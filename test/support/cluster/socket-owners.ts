@@ -1,7 +1,7 @@
 // Finds the process that owns a TCP socket. Linux only (/proc).
 //
-// The kernel's table has a row for every socket of the machine, and is slow to read when other tests have opened thousands. So it is read in the
-// background, once for all lookups that are pending.
+// The kernel's table has a row for every socket of the machine, and is slow to read when other tests have opened
+// thousands. So it is read in the background, once for all lookups that are pending.
 import { execFile } from "node:child_process";
 import { readdirSync, readlinkSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -28,7 +28,10 @@ export class SocketOwners {
     return (await this.#nextRead).get(ports.join(" ").toUpperCase());
   }
 
-  /** The keys are the local and the remote port, in hexadecimal as in the table. Connections to different ports may have the same local one. */
+  /**
+   * The keys are the local and the remote port, in hexadecimal as in the table. Connections to different ports may have
+   * the same local one.
+   */
   async #readOwnersByPort(): Promise<ReadonlyMap<string, number>> {
     const ownerOfSocket = new Map(this.#pids().flatMap((pid, at) => filesOf(pid).map((name) => [name, at] as const)));
     const owners = new Map<string, number>();
@@ -42,8 +45,8 @@ export class SocketOwners {
 }
 
 /**
- * The kernel returns one page per read. In this process, each would wait for a turn of the event loop, and under load the
- * caller would give up before its connection is forwarded.
+ * The kernel returns one page per read. In this process, each would wait for a turn of the event loop, and under load
+ * the caller would give up before its connection is forwarded.
  */
 function readSocketTables(): Promise<string> {
   const tables = ["/proc/net/tcp", "/proc/net/tcp6"]; // without IPv6, cat fails after it has printed the first

@@ -46,7 +46,10 @@ export class RunClock implements Clock {
     this.#skippedMs += ms;
   }
 
-  /** Stops the monotonic time, so that no lease ages however slow the machine is. Timers still fire, and `skip` still works. */
+  /**
+   * Stops the monotonic time, so that no lease ages however slow the machine is. Timers still fire, and `skip` still
+   * works.
+   */
   freeze(): void {
     // A whole number: with a fraction, (now + 30000) - now may be just below 30000.
     this.#frozenAt = Math.ceil(systemClock.now());

@@ -59,7 +59,10 @@ export class MemoryNetwork {
     return this.#nodes.get(id)?.listener ?? assert.fail(`member ${id} doesn't run`);
   }
 
-  /** Resets a member's connections, and refuses new ones. Each side takes the other for dead, so followers lose their leader at once. */
+  /**
+   * Resets a member's connections, and refuses new ones. Each side takes the other for dead, so followers lose their
+   * leader at once.
+   */
   isolate(id: MemberId): void {
     this.#isolated.add(id);
     this.#unlink(id);

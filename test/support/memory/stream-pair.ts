@@ -1,4 +1,5 @@
-// A connection in memory. Unlike node:stream's duplexPair, it passes on a close, and delivers no bytes before `write` has returned.
+// A connection in memory. Unlike node:stream's duplexPair, it passes on a close, and delivers no bytes before `write`
+// has returned.
 import { Duplex } from "node:stream";
 
 export function streamPair(): readonly [Duplex, Duplex] {

@@ -1,4 +1,5 @@
-// Writes DER (ITU-T X.690) for tests. Libraries refuse to write many of the certificates that tests need, and this shares no code with src/platform/pki.
+// Writes DER (ITU-T X.690) for tests. Libraries refuse to write many of the certificates that tests need, and this
+// shares no code with src/platform/pki.
 
 export function value(tag: number, ...parts: readonly (Uint8Array | string)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)));

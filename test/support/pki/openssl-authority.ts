@@ -1,4 +1,5 @@
-// Certificates from the `openssl` command. It is independent of the code under test, and has features that src/server/certificates lacks.
+// Certificates from the `openssl` command. It is independent of the code under test, and has features that
+// src/server/certificates lacks.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";

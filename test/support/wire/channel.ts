@@ -1,9 +1,12 @@
-// A thin gRPC client over node:http2: bytes in, bytes out, and the status. It costs less than the servers that it measures and hides
-// nothing: no retries, no reconnecting.
+// A thin gRPC client over node:http2: bytes in, bytes out, and the status. It costs less than the servers that it
+// measures and hides nothing: no retries, no reconnecting.
 import http2 from "node:http2";
 import { certificatesFor } from "./certificates.ts";
 
-/** The response to a unary call. If `origin` is "connection", the server didn't answer, so the outcome of a write is unknown. */
+/**
+ * The response to a unary call. If `origin` is "connection", the server didn't answer, so the outcome of a write is
+ * unknown.
+ */
 export type Answer =
   | { readonly ok: true; readonly bytes: Buffer }
   | {
@@ -55,7 +58,9 @@ export class Channel {
     });
   }
 
-  /** Connects to an address such as "http://127.0.0.1:2379"; rejects when that fails, or takes longer than `timeoutMs`. */
+  /**
+   * Connects to an address such as "http://127.0.0.1:2379"; rejects when that fails, or takes longer than `timeoutMs`.
+   */
   static connect(url: string, { timeoutMs }: { readonly timeoutMs?: number } = {}): Promise<Channel> {
     const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
     const abandoned = new AbortController();
@@ -190,7 +195,9 @@ class OpenStream implements MessageStream {
 class Frames {
   #chunks: Buffer[] = [];
   #bytes = 0;
-  /** No message is complete before this many bytes have arrived. Joining the chunks earlier would take quadratic time. */
+  /**
+   * No message is complete before this many bytes have arrived. Joining the chunks earlier would take quadratic time.
+   */
   #needed = 5;
 
   add(chunk: Buffer): Buffer[] {

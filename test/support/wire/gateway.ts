@@ -1,6 +1,8 @@
 // Calls to the JSON gateway.
 
-/** Posts `request` to a route such as "kv/range". Resolves with the body of the response, which may describe an error. */
+/**
+ * Posts `request` to a route such as "kv/range". Resolves with the body of the response, which may describe an error.
+ */
 export async function postToGateway(
   { clientUrl }: { readonly clientUrl: string },
   route: string,

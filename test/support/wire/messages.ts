@@ -1,5 +1,5 @@
-// The messages of etcd's API as tables, with the name, number and kind of each field. They state the contract independently of the
-// server's .proto files, so that a mistake there can't hide in both.
+// The messages of etcd's API as tables, with the name, number and kind of each field. They state the contract
+// independently of the server's .proto files, so that a mistake there can't hide in both.
 
 /**
  * A field's wire type. Enums are numbers, so that a test can send an undefined value. Other kinds name a message's
@@ -212,8 +212,8 @@ type TypeOf<F> = F extends readonly [number, infer Kind, "repeated"]
     : never;
 
 /**
- * A message: only the fields that are on the wire. Bytes are texts with one character a byte (latin1), so that they can be written as
- * literals and printed.
+ * A message: only the fields that are on the wire. Bytes are texts with one character a byte (latin1), so that they can
+ * be written as literals and printed.
  */
 export type Message<Name extends MessageName> = { readonly [F in keyof Schemas[Name]]?: TypeOf<Schemas[Name][F]> };
 

@@ -1,4 +1,5 @@
-// A protobuf codec for the tables of messages.ts. It encodes exactly the given fields, zeros too, and decodes unknown fields as well.
+// A protobuf codec for the tables of messages.ts. It encodes exactly the given fields, zeros too, and decodes unknown
+// fields as well.
 import { type AnyMessage, type AnyValue, fieldsOf, isMessage, type Message, type MessageName } from "./messages.ts";
 
 /** The bytes of a message. Fields that are given are written even when they are zero. */
@@ -6,7 +7,9 @@ export function encode<Name extends MessageName>(name: Name, message: Message<Na
   return Buffer.concat(parts(name, message as AnyMessage));
 }
 
-/** Decodes a message. A field that the table lacks is named by its number ("#12"). Throws RangeError on truncated input. */
+/**
+ * Decodes a message. A field that the table lacks is named by its number ("#12"). Throws RangeError on truncated input.
+ */
 export function decode<Name extends MessageName>(name: Name, bytes: Uint8Array): Message<Name> {
   return decodeAny(name, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as Message<Name>;
 }

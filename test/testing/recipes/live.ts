@@ -59,7 +59,10 @@ function parse(text: string): string {
   return text;
 }
 
-/** Checks the map after each change, and between changes. A copy that follows only the reported keys must stay equal to it. */
+/**
+ * Checks the map after each change, and between changes. A copy that follows only the reported keys must stay equal to
+ * it.
+ */
 function checkContinuously(map: Live, states: readonly State[]): void {
   const textOf = (key: string) => (map.invalid.has(key) ? INVALID : map.get(key));
   const copy = new Map<string, string | undefined>(states[map.revision]);
@@ -86,7 +89,10 @@ function checkContinuously(map: Live, states: readonly State[]): void {
   setInterval(check, 700);
 }
 
-/** Creates exactly one revision, which changes some keys or none, and may compact up to it. The cluster has no other writer. */
+/**
+ * Creates exactly one revision, which changes some keys or none, and may compact up to it. The cluster has no other
+ * writer.
+ */
 async function writeNext(sim: Simulation, writer: Client, states: State[]): Promise<void> {
   const revision = states.length;
   const randomKey = () => `${Math.floor(Math.random() * KEYS)}`;

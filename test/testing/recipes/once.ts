@@ -95,7 +95,10 @@ export function onceSimulations(): void {
   }
 }
 
-/** Each app makes the call for each job in turn, under faults. It repeats a call whose job has thrown, and starts over after a crash. */
+/**
+ * Each app makes the call for each job in turn, under faults. It repeats a call whose job has thrown, and starts over
+ * after a crash.
+ */
 async function runEverywhere<Job>(
   sim: Simulation,
   jobs: readonly Job[],
@@ -122,7 +125,10 @@ function isJobError(error: unknown): true {
   return true;
 }
 
-/** Isolates the app while a transaction is in flight, often beyond its timeout. Random faults rarely hit those milliseconds. */
+/**
+ * Isolates the app while a transaction is in flight, often beyond its timeout. Random faults rarely hit those
+ * milliseconds.
+ */
 function loseSomeResponses(sim: Simulation, client: Client, target: string): void {
   const txn = client.txn.bind(client);
   client.txn = () => {

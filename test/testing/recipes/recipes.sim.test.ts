@@ -1,4 +1,5 @@
-// `once`, `elect` and `live` under `keelson/testing`: their invariants under random faults, and single faults that need virtual time.
+// `once`, `elect` and `live` under `keelson/testing`: their invariants under random faults, and single faults that need
+// virtual time.
 //
 //   KEELSON_SEEDS=1..1000 node --test --test-name-pattern="random faults" test/testing/recipes/recipes.sim.test.ts
 import { describe } from "node:test";

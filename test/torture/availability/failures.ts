@@ -1,4 +1,5 @@
-// The single-member failures of docs/guarantees.md. Each function causes one, and then recovers as the manual describes.
+// The single-member failures of docs/guarantees.md. Each function causes one, and then recovers as the manual
+// describes.
 import assert from "node:assert/strict";
 import { globSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";

@@ -1,7 +1,8 @@
 // The clients that run throughout an availability case. All of them know every endpoint.
 //
-// For each member there is a Keelson client that connects to that member first, an `etcdctl watch` and an `etcdctl lease
-// keep-alive`. All watches follow one key, whose version grows by one with each put, so a gap shows a missed event.
+// For each member there is a Keelson client that connects to that member first, an `etcdctl watch` and an `etcdctl
+// lease keep-alive`. All watches follow one key, whose version grows by one with each put, so a gap shows a missed
+// event.
 import { randomInt, randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../src/base/index.ts";

@@ -3,7 +3,10 @@ import { Etcd3, type IOptions, type IRangeResponse } from "etcd3";
 import type { CallerCertificates } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions, Request, Response } from "./caller.ts";
 
-/** By default, grpc-js never leaves a silent connection, keeps a name's address for 30 s, and shares connections between clients. */
+/**
+ * By default, grpc-js never leaves a silent connection, keeps a name's address for 30 s, and shares connections between
+ * clients.
+ */
 const GRPC_OPTIONS = {
   "grpc.keepalive_time_ms": 5500, // etcd closes connections that ping more often than every 5 s
   "grpc.keepalive_timeout_ms": 1000,
@@ -16,7 +19,10 @@ const GRPC_OPTIONS = {
 
 type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
 
-/** By default, etcd3 retries writes of unknown outcome, which can apply them twice. It uses only this method of a policy. */
+/**
+ * By default, etcd3 retries writes of unknown outcome, which can apply them twice. It uses only this method of a
+ * policy.
+ */
 const NO_RETRIES = { execute: (attempt: () => unknown) => attempt() } as Policy;
 
 export class Etcd3Caller implements Caller {

@@ -11,7 +11,10 @@ export type Library = "thin" | "typed" | "etcd3";
 export interface Addresses {
   /** With addresses that never change, for the thin client. */
   readonly urls: readonly string[];
-  /** With host names, for the other libraries. grpc-js would send an IP address as the TLS server name, which Node deprecates. */
+  /**
+   * With host names, for the other libraries. grpc-js would send an IP address as the TLS server name, which Node
+   * deprecates.
+   */
   readonly endpoints: readonly string[];
 }
 

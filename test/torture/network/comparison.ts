@@ -1,4 +1,5 @@
-// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults, side by side.
+// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults,
+// side by side.
 import { availableParallelism, loadavg } from "node:os";
 import { Prng, quantile } from "../../../src/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -27,7 +28,10 @@ type Trials = Readonly<Record<Product, readonly Trial[]>>;
 
 /** The control: it shows how much of the figures is the machine's load. */
 const NO_FAULT: NetworkFault = { name: "no fault", begin: () => Promise.resolve() };
-/** Longer than the 5 s after which Keelson gives up a connection. It varies, so that healing meets timers in every phase. */
+/**
+ * Longer than the 5 s after which Keelson gives up a connection. It varies, so that healing meets timers in every
+ * phase.
+ */
 const DURATION_MS = { from: 7000, to: 9000 };
 const LIMIT_MS = 20_000;
 /** Medians that differ by less count as equal. */
@@ -41,7 +45,10 @@ export function faultsNamed(part: string): readonly NetworkFault[] {
   return [NO_FAULT, ...NETWORK_FAULTS].filter(({ name }) => name.includes(part));
 }
 
-/** Returns the table in Markdown, with the conditions of the run and the violations of both products; and those of Keelson alone. */
+/**
+ * Returns the table in Markdown, with the conditions of the run and the violations of both products; and those of
+ * Keelson alone.
+ */
 export async function compareProducts(
   options: ComparisonOptions,
   onProgress: (line: string) => void,

@@ -1,7 +1,7 @@
 // Hosts for the members of a cluster, around the hub on which this process runs the clients and the name server.
 //
-// A host has two addresses. The one in 10.0.0.0/24 never changes: the checks call the member there, without a lookup. Its name resolves to
-// the one in 10.0.1.0/24, which can change: peers and client libraries use the name.
+// A host has two addresses. The one in 10.0.0.0/24 never changes: the checks call the member there, without a lookup.
+// Its name resolves to the one in 10.0.1.0/24, which can change: peers and client libraries use the name.
 import type { MemberHost } from "../../support/cluster/cluster.ts";
 import { type Machine, Network } from "../../support/cluster/machines.ts";
 import { NameServer, nameRecord, type Zone } from "../../support/name-server.ts";
@@ -93,7 +93,8 @@ async function setUp(machine: Machine, number: number, device: string): Promise<
     ip address add ${namedAddress}/24 dev ${device}
     echo 'nameserver 10.0.0.${HUB}' >/etc/resolv.conf
     echo 'hosts: files dns' >/etc/nsswitch.conf`);
-  // Linux shares the processors among sessions (autogroup). In its own, a member doesn't compete with the clients for their share.
+  // Linux shares the processors among sessions (autogroup). In its own, a member doesn't compete with the clients for
+  // their share.
   const prefix = [...machine.prefix, "setsid"];
   return { machine, prefix, name: `m${number}.test`, address: `10.0.0.${number}`, namedAddress };
 }

@@ -6,8 +6,9 @@ type Job<Options, Result> = (options: Options, onProgress: (line: string) => voi
 type Report<Result> = { readonly progress: string } | { readonly result: Result };
 
 /**
- * Returns a function that starts `module` as the program of a new hub. There, this same call runs the job. So a module can have one job,
- * and its options must be JSON. The function resolves when the hub's processes and namespaces are gone.
+ * Returns a function that starts `module` as the program of a new hub. There, this same call runs the job. So a module
+ * can have one job, and its options must be JSON. The function resolves when the hub's processes and namespaces are
+ * gone.
  */
 export function hubJob<Options, Result>(module: ImportMeta, job: Job<Options, Result>): Job<Options, Result> {
   if (module.main) setImmediate(() => void serve(job)); // after the rest of the module

@@ -1,6 +1,8 @@
-// The means of network faults: firewall rules, rate limits, changed addresses and silent names. Each counts what it has hit.
+// The means of network faults: firewall rules, rate limits, changed addresses and silent names. Each counts what it has
+// hit.
 //
-// Packets are filtered where they arrive. A rule at the sender would report the loss to its TCP, which a real network doesn't do.
+// Packets are filtered where they arrive. A rule at the sender would report the loss to its TCP, which a real network
+// doesn't do.
 import { cableOf, failureOnHub } from "../../support/cluster/machines.ts";
 import type { Host, Hosts } from "./hosts.ts";
 

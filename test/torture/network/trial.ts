@@ -1,4 +1,5 @@
-// One network fault from beginning to end: cause it, prove that it took effect, heal it, and wait until service has returned.
+// One network fault from beginning to end: cause it, prove that it took effect, heal it, and wait until service has
+// returned.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { type Addresses, openCaller } from "../callers/libraries.ts";
@@ -14,8 +15,8 @@ export const VIEWS = ["members", "typed", "etcd3"] as const;
 export type View = (typeof VIEWS)[number];
 
 /**
- * Times without service, in ms. For members: during the fault, no member served; after it, the slowest one didn't. For the typed client:
- * the worst of those that began at each member. Infinite: service did not return within the limit.
+ * Times without service, in ms. For members: during the fault, no member served; after it, the slowest one didn't. For
+ * the typed client: the worst of those that began at each member. Infinite: service did not return within the limit.
  */
 export type Downtime = Readonly<Record<"during" | "after", Readonly<Record<View, number>>>>;
 
@@ -40,7 +41,10 @@ const PROBE = { value: "small", intervalMs: 100 };
 const PROBE_TIMEOUT_MS = 1000;
 const LARGE_WRITES = { name: "large writes", value: "x".repeat(1_000_000), intervalMs: 2000 };
 const LARGE_WRITE_TIMEOUT_MS = 5000;
-/** Service has returned when each probe has had so many acknowledgements without a long gap. Fewer could all miss a member that etcd3 waits for. */
+/**
+ * Service has returned when each probe has had so many acknowledgements without a long gap. Fewer could all miss a
+ * member that etcd3 waits for.
+ */
 const STEADY_WRITES = 10;
 /** On a busy machine, service may never be steady. That is no violation. */
 const STEADY_MS_MAX = 10_000;

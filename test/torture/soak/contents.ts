@@ -1,4 +1,5 @@
-// The expected contents of the keys, if no change was lost or made twice, and none by a client that had lost its lock. Values are "<number> <mark>".
+// The expected contents of the keys, if no change was lost or made twice, and none by a client that had lost its lock.
+// Values are "<number> <mark>".
 import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 
 export const OWN = "own/";

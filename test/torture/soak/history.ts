@@ -1,5 +1,5 @@
-// The history as several watchers are told it: the same for each of them, every event once and in order. Only events that some watcher still
-// waits for are kept.
+// The history as several watchers are told it: the same for each of them, every event once and in order. Only events
+// that some watcher still waits for are kept.
 import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 
 export interface HistoryOptions {

@@ -1,5 +1,5 @@
-// A program that uses the typed client as services do: one call after another, now and then a lock, and a watch on a neighbour's key. Sometimes
-// it dies with the lock in its hands, and starts again.
+// A program that uses the typed client as services do: one call after another, now and then a lock, and a watch on a
+// neighbour's key. Sometimes it dies with the lock in its hands, and starts again.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../../src/base/index.ts";
 import { stackOf } from "../../../src/base/index.ts";

@@ -1,4 +1,5 @@
-// One soak: programs that use the typed client for a long time, while members are killed, paused, cut off and replaced, and the history is compacted.
+// One soak: programs that use the typed client for a long time, while members are killed, paused, cut off and replaced,
+// and the history is compacted.
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng, stackOf } from "../../../src/base/index.ts";
 import { Client, RpcError, type Watcher } from "../../../src/client/index.ts";
@@ -179,7 +180,10 @@ class Load {
   }
 }
 
-/** A watch rejects when no member begins it within the time of a call, as on a busy machine; once begun, it outlives everything. */
+/**
+ * A watch rejects when no member begins it within the time of a call, as on a busy machine; once begun, it outlives
+ * everything.
+ */
 async function begun(watch: () => Watcher): Promise<Watcher> {
   for (;;) {
     const watcher = watch();

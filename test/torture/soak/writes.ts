@@ -1,5 +1,6 @@
-// Every write of the soak and what became of it: acknowledged writes are in the history once, at their revision; refused ones never are.
-// A write is forgotten when both its client and the history have reported it, so that hours of them fit into memory.
+// Every write of the soak and what became of it: acknowledged writes are in the history once, at their revision;
+// refused ones never are. A write is forgotten when both its client and the history have reported it, so that hours of
+// them fit into memory.
 
 interface Write {
   outcome: "open" | "acknowledged" | "unknown";

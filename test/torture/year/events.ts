@@ -66,7 +66,9 @@ async function copySettings(site: Site): Promise<void> {
   if (await copy.isReady()) site.violations.add(`a copy of the settings of ${original.name} is ready`);
 }
 
-/** A follower's clone runs elsewhere while both followers are down. Then they return, and the clone and the leader go. */
+/**
+ * A follower's clone runs elsewhere while both followers are down. Then they return, and the clone and the leader go.
+ */
 async function cloneMember(site: Site): Promise<void> {
   const [leader, original, other] = await site.roles();
   await Promise.all([site.stop(original), site.stop(other)]);

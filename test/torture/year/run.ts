@@ -112,8 +112,8 @@ async function playYear(
 }
 
 /**
- * Since the last call, members may have exited or been replaced, and writes may have met NOSPACE, only if `event` causes
- * that. Otherwise a repair would hide a bug that damages the files.
+ * Since the last call, members may have exited or been replaced, and writes may have met NOSPACE, only if `event`
+ * causes that. Otherwise a repair would hide a bug that damages the files.
  */
 function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
   const names = replaced.splice(0);

@@ -1,5 +1,5 @@
-// The form of a lesson: a run with captions, and questions about its next moments. test/web/lessons.e2e.test.ts checks the
-// texts against the run.
+// The form of a lesson: a run with captions, and questions about its next moments. test/web/lessons.e2e.test.ts checks
+// the texts against the run.
 import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index.ts";
 import { type Plan, scenarioFor } from "../plan.ts";
 

@@ -1,5 +1,5 @@
-// A run of `keelson/testing` in its program's terms: time runs down, and each app has a column. It opens on the steps of
-// the failure's report. The other steps are folded, and the members are behind a button.
+// A run of `keelson/testing` in its program's terms: time runs down, and each app has a column. It opens on the steps
+// of the failure's report. The other steps are folded, and the members are behind a button.
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { seconds } from "../../../src/lab/explain/index.ts";

@@ -104,7 +104,9 @@ function* stageUntilSpread(
   return { s1, s2, s5, total, appended, isComplete, canGrow, appends: [...appends] };
 }
 
-/** As `strandPuts`, at the pace of the leader. Returns the puts of the first burst, and the last of each further one. */
+/**
+ * As `strandPuts`, at the pace of the leader. Returns the puts of the first burst, and the last of each further one.
+ */
 function* strandInBursts(
   cluster: Cluster,
   { leader, follower, total, key }: { leader: CourseAddress; follower: CourseAddress; total: number; key: string },

@@ -3,7 +3,9 @@
 // Steps are written once, in the course's words, and every text passes through `reword` on its way to a Maelstrom user.
 // words.test.ts rewords every sentence in the steps' sources, and fails if a word of the course is left.
 
-/** Text of the node or the user, which stays as it is: a quotation in backticks, or the rest after one of these labels. */
+/**
+ * Text of the node or the user, which stays as it is: a quotation in backticks, or the rest after one of these labels.
+ */
 const VERBATIM = /(`[^`]*`|(?:its last output|printed an exception|Its logs): .*)/s;
 
 /** A sentence with one of these words is about the course alone, and is omitted. */

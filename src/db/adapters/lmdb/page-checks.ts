@@ -71,8 +71,8 @@ export function requireWhole(path: string, state: OpenedState): void {
 }
 
 /**
- * Cuts off the pages that a failed transaction has written behind the last one that a meta page counts. The file must be
- * closed. Throws CorruptionError, or a system error.
+ * Cuts off the pages that a failed transaction has written behind the last one that a meta page counts. The file must
+ * be closed. Throws CorruptionError, or a system error.
  */
 export function truncateUnused(path: string): void {
   requireLmdb(path);

@@ -1,4 +1,5 @@
-// The encoding of the peer messages that aren't Raft's, without `from` and `to`. Layout: docs/internals/peer-protocol.md.
+// The encoding of the peer messages that aren't Raft's, without `from` and `to`. Layout:
+// docs/internals/peer-protocol.md.
 import { type ByteReader, type ByteWriter, unreachable } from "../../../base/index.ts";
 import type { Message, NodeId } from "../../../raft/index.ts";
 import {

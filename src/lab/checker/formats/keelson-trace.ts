@@ -1,4 +1,5 @@
-// The client operations of a trace of ours: its client-invoke and client-return events. See docs/reference/trace-format.md.
+// The client operations of a trace of ours: its client-invoke and client-return events. See
+// docs/reference/trace-format.md.
 
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";

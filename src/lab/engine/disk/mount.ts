@@ -169,7 +169,9 @@ export function withFaultyRelease(adapters: StorageAdapters): StorageAdapters {
   };
 }
 
-/** Flips a bit in the header of one of the log's segments. Elsewhere it might hit unused bytes, or an unsynced record. */
+/**
+ * Flips a bit in the header of one of the log's segments. Elsewhere it might hit unused bytes, or an unsynced record.
+ */
 export function flipBit(disk: VirtualFiles, logDirectory: string, random: Prng): void {
   const { files } = disk.openOpaque(path.join(logDirectory, "segments"), LogFile).segments;
   const name = files.list().findLast((each) => each.endsWith(".wal")) ?? "";

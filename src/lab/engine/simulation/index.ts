@@ -36,8 +36,8 @@ export interface Simulation {
   app(name: string, main: (context: AppContext) => unknown, options?: AppOptions): void;
   /**
    * Makes an object reachable over the network, such as a fake of another database. Arguments and results are copied by
-   * `structuredClone`, so instances lose their class, except Buffers and thrown errors. An assertion that fails in the fake
-   * fails the seed. A method `fetch(request)` answers the global `fetch` for the host `name`.
+   * `structuredClone`, so instances lose their class, except Buffers and thrown errors. An assertion that fails in the
+   * fake fails the seed. A method `fetch(request)` answers the global `fetch` for the host `name`.
    */
   service<Fake extends object>(name: string, fake: Fake, options?: ServiceOptions): Remote<Fake>;
   /** A new client of the caller. No fault affects the body of the simulation itself. */
@@ -61,19 +61,21 @@ export interface ExtendedSimulation extends Simulation {
   /**
    * See `Simulation.app`.
    *
-   * `main` may be the path or URL of an entry file. If its default export is a function, that is called like `main`. Each
-   * life gets its own copy of the file, and of the modules that it or `main` imports.
+   * `main` may be the path or URL of an entry file. If its default export is a function, that is called like `main`.
+   * Each life gets its own copy of the file, and of the modules that it or `main` imports.
    */
   app(name: string, main: ((context: AppContext) => unknown) | string | URL, options?: AppOptions): void;
   /** See `Simulation.chaos`. */
   chaos(ms: number, kinds?: readonly ChaosKind[]): Promise<void>;
 }
 
-/** The simulation that a body receives. The other two stay narrower, because programs implement them in their wrappers. */
+/**
+ * The simulation that a body receives. The other two stay narrower, because programs implement them in their wrappers.
+ */
 export interface CompleteSimulation extends ExtendedSimulation {
   /**
-   * See `Simulation.chaos`. Without `kinds`, only apps that handle SIGTERM are stopped. The grace period is 10 s, or half
-   * of `ms` if that is less.
+   * See `Simulation.chaos`. Without `kinds`, only apps that handle SIGTERM are stopped. The grace period is 10 s, or
+   * half of `ms` if that is less.
    */
   chaos(ms: number, kinds?: readonly (ChaosKind | "stop")[]): Promise<void>;
   /** See `Simulation.inflict`. */
@@ -82,8 +84,8 @@ export interface CompleteSimulation extends ExtendedSimulation {
 
 export interface AppOptions {
   /**
-   * A supervisor restarts the app after `process.exit`, and after an uncaught error of a call, such as an RpcError. Other
-   * errors still fail the seed. Default: false.
+   * A supervisor restarts the app after `process.exit`, and after an uncaught error of a call, such as an RpcError.
+   * Other errors still fail the seed. Default: false.
    */
   readonly restart?: boolean | undefined;
   /** Variables that this app sees in `process.env`, beside those of the test. */

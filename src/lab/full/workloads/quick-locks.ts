@@ -1,4 +1,5 @@
-// The workloads of a lock's short cuts: the put that grants the lease, the late watch, and the hand-over without a read.
+// The workloads of a lock's short cuts: the put that grants the lease, the late watch, and the hand-over without a
+// read.
 import { type Lock, op } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";

@@ -15,7 +15,9 @@ const TTL_SECONDS = 2;
 /** Below the timeout of a renewal, which is a third of the TTL. */
 const ANSWER_DELAY_MS_MAX = 600;
 
-/** Keeps a stream open that requires a leader. If its member is without one for long, this waits for the stream's end. */
+/**
+ * Keeps a stream open that requires a leader. If its member is without one for long, this waits for the stream's end.
+ */
 export async function watchAt(stage: RunStage, name: string): Promise<void> {
   const { run, plan } = stage;
   await using client = stage.connect("root", { members: [name] });

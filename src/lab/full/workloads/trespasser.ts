@@ -54,8 +54,8 @@ export async function trespassOn(stage: RunStage, member: string, caller: Caller
   const attempts = Object.entries(ACTIONS).map(async ([action, attempt]) => {
     try {
       const revision = await attempt(client, signal);
-      // A member that hasn't applied `auth enable` yet may serve older data (docs/reference/access-control.md). One that joined later
-      // may not.
+      // A member that hasn't applied `auth enable` yet may serve older data (docs/reference/access-control.md). One
+      // that joined later may not.
       const isLagging = revision !== undefined && revision <= (evidence.authRevision ?? 0);
       if (!(isLagging && stage.founders.includes(member)))
         evidence.trespasses.push({ caller, action, member, at: run.nowMs });

@@ -1,5 +1,6 @@
-// The bare core on a machine: a RaftNode, driven as docs/reference/raft.md describes, with a small store as its state machine. It
-// exercises features that the database never uses: joint consensus, lease reads, and snapshots in several chunks.
+// The bare core on a machine: a RaftNode, driven as docs/reference/raft.md describes, with a small store as its state
+// machine. It exercises features that the database never uses: joint consensus, lease reads, and snapshots in several
+// chunks.
 import { AssertionError } from "../../../base/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";
 import type { Logger, Message, Snapshot } from "../../../raft/index.ts";

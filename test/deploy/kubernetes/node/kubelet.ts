@@ -1,4 +1,5 @@
-// A stand-in for the kubelets of all nodes. It runs the pods that the scheduler has placed, from the built image, and serves their logs.
+// A stand-in for the kubelets of all nodes. It runs the pods that the scheduler has placed, from the built image, and
+// serves their logs.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

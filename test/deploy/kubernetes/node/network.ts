@@ -1,6 +1,7 @@
 // The pods' network and cluster DNS. The test's process is on that network too, and on no other.
 //
-// There is no kube-proxy: the name of a Service resolves to the ready addresses of its EndpointSlices, which the real controller maintains.
+// There is no kube-proxy: the name of a Service resolves to the ready addresses of its EndpointSlices, which the real
+// controller maintains.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -34,8 +35,8 @@ export interface Sandbox extends AsyncDisposable {
 }
 
 /**
- * Restarts this test file in network and mount namespaces of its own, as the same process. It returns only there. Call it before the first
- * test, with the image already built: the build needs the machine's network.
+ * Restarts this test file in network and mount namespaces of its own, as the same process. It returns only there. Call
+ * it before the first test, with the image already built: the build needs the machine's network.
  */
 export function enterOwnNetwork(image: Image): void {
   if (process.env[ENTERED] === String(process.pid)) return;

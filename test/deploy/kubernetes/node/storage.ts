@@ -1,4 +1,5 @@
-// A storage class whose volumes are directories. Like those of most clouds, it binds a claim only when the scheduler has placed its first pod.
+// A storage class whose volumes are directories. Like those of most clouds, it binds a claim only when the scheduler
+// has placed its first pod.
 import { chmodSync, mkdirSync } from "node:fs";
 import path from "node:path";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";

@@ -34,7 +34,10 @@ export function formerRoot({ history }: GuardedCluster): Caller {
   return { ...OUTSIDER, name: "root of the former cluster", token: history.tokens.root };
 }
 
-/** Callers that may read no secret. Those without a token don't depend on the kind of tokens, so they call only with simple ones. */
+/**
+ * Callers that may read no secret. Those without a token don't depend on the kind of tokens, so they call only with
+ * simple ones.
+ */
 export async function refusedCallers(cluster: GuardedCluster): Promise<readonly Caller[]> {
   const { root, beforeRotation, deleted, unpermitted } = cluster.history.tokens;
   const common = [

@@ -1,4 +1,5 @@
-// Generates the calls of one caller: every RPC and every HTTP route, by every transport. Paths come from the product's own tables.
+// Generates the calls of one caller: every RPC and every HTTP route, by every transport. Paths come from the product's
+// own tables.
 import { toBinary, toJsonString } from "@bufbuild/protobuf";
 import { GATEWAY_PATHS, GATEWAY_PREFIXES } from "../../../../src/db/api/gateway/gateway-paths.ts";
 import { ENDPOINT_PATHS } from "../../../../src/server/http/endpoints.ts";
@@ -83,7 +84,10 @@ function routeCalls(transport: Transport): readonly Call[] {
   });
 }
 
-/** The peer port asks for the peer secret before it looks at the path. These are the paths that do something for a member. */
+/**
+ * The peer port asks for the peer secret before it looks at the path. These are the paths that do something for a
+ * member.
+ */
 function peerCalls(transport: Transport, { follower }: Targets): readonly Call[] {
   const call = { transport, headers: {}, expectation: NOT_SERVED, method: undefined };
   return [

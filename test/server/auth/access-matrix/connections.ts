@@ -67,7 +67,9 @@ export class Connections implements Disposable {
     }
   }
 
-  /** Gives the call up if no call of this caller begins or ends for a long time. A slow machine still makes progress. */
+  /**
+   * Gives the call up if no call of this caller begins or ends for a long time. A slow machine still makes progress.
+   */
   supervise(reader: AnswerReader): void {
     this.#pending.add(reader);
     this.#idle.refresh();

@@ -1,4 +1,5 @@
-// Three member processes with users, TLS, a peer secret and marked data. Member 1 leads, and the proxies can withhold messages from any member.
+// Three member processes with users, TLS, a peer secret and marked data. Member 1 leads, and the proxies can withhold
+// messages from any member.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
@@ -215,7 +216,10 @@ export class GuardedCluster {
   }
 }
 
-/** Starts a member that was added. It exits if the others take 2 s to answer, which a busy machine can cause: then it is started again. */
+/**
+ * Starts a member that was added. It exits if the others take 2 s to answer, which a busy machine can cause: then it is
+ * started again.
+ */
 export async function join(member: MemberProcess): Promise<void> {
   await eventually(`${member.name} has joined`, async () => {
     if (!member.isRunning) member.start();

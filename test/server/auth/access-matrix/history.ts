@@ -1,4 +1,5 @@
-// The history that every cluster of the matrix goes through: marked data in each stage, authentication, and two users who lose their rights.
+// The history that every cluster of the matrix goes through: marked data in each stage, authentication, and two users
+// who lose their rights.
 import { hashSync } from "@node-rs/bcrypt";
 import {
   Auth,
@@ -38,7 +39,9 @@ export interface Targets {
 }
 
 export interface History {
-  /** Tokens from sign-ins before the revocation. `beforeRotation` is root's, signed with a key that has been replaced. */
+  /**
+   * Tokens from sign-ins before the revocation. `beforeRotation` is root's, signed with a key that has been replaced.
+   */
   readonly tokens: Readonly<Record<"root" | "beforeRotation" | "deleted" | "unpermitted", string>>;
   readonly rootPassword: string;
   readonly electionLeader: LeaderKey | undefined;

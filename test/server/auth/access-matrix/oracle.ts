@@ -20,7 +20,8 @@ export function faultsOf(
 ): readonly string[] {
   const { isLocal, fails, shows, isFiltered } = call.expectation;
   const isAllowed = isPermitted(caller, call);
-  // A member that hasn't applied the caller's loss of rights may still answer, but with nothing that was written after the loss.
+  // A member that hasn't applied the caller's loss of rights may still answer, but with nothing that was written after
+  // the loss.
   const isAllowedByLag = isLocal === true && subject.lagsAt !== undefined && subject.lagsAt <= caller.permittedUntil;
   const mayRead = isAllowedByLag || (isAllowed && shows !== undefined && (!isFiltered || caller.has === "permission"));
   const faults = answer.secrets

@@ -1,4 +1,5 @@
-// A filter for the peer proxies that withholds Raft messages, to hold a member in a state that otherwise lasts milliseconds.
+// A filter for the peer proxies that withholds Raft messages, to hold a member in a state that otherwise lasts
+// milliseconds.
 import { Transform } from "node:stream";
 import { frameOf, PeerFrameReader } from "../../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE } from "../../../../src/db/adapters/peers/hello.ts";
@@ -18,7 +19,10 @@ export function entriesUpTo(lastIndex: number): Rule {
       : message;
 }
 
-/** The receiver gets all entries, but learns of no commit after `commitIndex`. So its log has secrets that its users and roles don't cover yet. */
+/**
+ * The receiver gets all entries, but learns of no commit after `commitIndex`. So its log has secrets that its users and
+ * roles don't cover yet.
+ */
 export function commitsUpTo(commitIndex: number): Rule {
   return (message) =>
     message.type === "AppendEntries"

@@ -1,11 +1,14 @@
-// Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/reference/access-control.md and docs/reference/etcd-compatibility.md, and
-// shares nothing with the product's own table. A request names no secret, so an answer that repeats the request reveals none.
+// Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/reference/access-control.md
+// and docs/reference/etcd-compatibility.md, and shares nothing with the product's own table. A request names no secret,
+// so an answer that repeats the request reveals none.
 import { create, type DescMethod, type DescService, type Message, type MessageInitShape } from "@bufbuild/protobuf";
 import * as proto from "../../../../src/protocol/etcd/proto/index.ts";
 import { ALL_DATA, DELETED_USER, ELECTION, KNOWN_KEY, LEASE, LOCK, SPARE, type Targets } from "./history.ts";
 import { DATA_KINDS, type DataKind } from "./secrets.ts";
 
-/** The credentials that a request needs, in ascending order. "permission": the role root, or a permission for the keys. */
+/**
+ * The credentials that a request needs, in ascending order. "permission": the role root, or a permission for the keys.
+ */
 export const LEVELS = ["nothing", "certificate", "user", "permission"] as const;
 export type Level = (typeof LEVELS)[number];
 
@@ -21,7 +24,9 @@ export interface Expectation {
   readonly changes?: true;
   /** It is refused for root, too. */
   readonly fails?: true;
-  /** For a stream that the member never ends: the caller reads the first message, or until the newest secret arrives. */
+  /**
+   * For a stream that the member never ends: the caller reads the first message, or until the newest secret arrives.
+   */
   readonly readsUntil?: "first message" | "newest secret";
 }
 

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 
 /**
- * The stages of the cluster's history, in order. Data is written in each. A caller that lost its permission may still read older data from a
- * member that lags (docs/reference/access-control.md), so every secret records its stage.
+ * The stages of the cluster's history, in order. Data is written in each. A caller that lost its permission may still
+ * read older data from a member that lags (docs/reference/access-control.md), so every secret records its stage.
  */
 export const Stage = { beforeAuth: 0, afterAuth: 1, afterRevocation: 2 } as const;
 export type Stage = (typeof Stage)[keyof typeof Stage];
@@ -57,7 +57,8 @@ export function nameOf({ kind, stage }: Secret): string {
 
 function encodingsOf(bytes: Buffer): readonly string[] {
   const hex = bytes.toString("hex");
-  // Base64 encodes groups of three bytes. One of these three runs of whole groups is aligned, whatever precedes the secret.
+  // Base64 encodes groups of three bytes. One of these three runs of whole groups is aligned, whatever precedes the
+  // secret.
   const runs = [0, 1, 2].map((from) => bytes.subarray(from, bytes.length - ((bytes.length - from) % 3)));
   const base64 = runs.flatMap((run) => [run.toString("base64"), run.toString("base64url")]);
   return [bytes.toString("latin1"), hex, hex.toUpperCase(), ...base64];

@@ -1,4 +1,5 @@
-// The states of a member. Each one brings a new cluster to the state, holds the member there, and proves from outside that it is there.
+// The states of a member. Each one brings a new cluster to the state, holds the member there, and proves from outside
+// that it is there.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -25,8 +26,8 @@ export interface Subject {
   /** Rejects unless the member is in the state. Called after the last call was sent. */
   readonly prove: () => Promise<void>;
   /**
-   * Lets the member leave the state. Called when all calls are sent: some are answered in the state, and those that wait are decided while the
-   * member changes. Undefined: the state lasts until all calls are answered.
+   * Lets the member leave the state. Called when all calls are sent: some are answered in the state, and those that
+   * wait are decided while the member changes. Undefined: the state lasts until all calls are answered.
    */
   readonly release?: () => Promise<void>;
 }
@@ -38,7 +39,10 @@ interface State {
 }
 
 const SIMPLE = ["simple"] as const;
-/** A JWT is verified asynchronously, with a key that outlives the cluster. That matters where users change, or where the cluster does. */
+/**
+ * A JWT is verified asynchronously, with a key that outlives the cluster. That matters where users change, or where the
+ * cluster does.
+ */
 const BOTH = ["simple", "jwt"] as const;
 
 /** The states that wait for timeouts come first, so that the others run meanwhile. */
@@ -62,7 +66,9 @@ async function leading(cluster: GuardedCluster): Promise<Subject> {
   return { member, prove: async () => assert.equal((await raftStatus(member)).raftState, "StateLeader") };
 }
 
-/** It restarts after a crash. The calls begin as soon as its port is open, and it hears of no leader until all are sent. */
+/**
+ * It restarts after a crash. The calls begin as soon as its port is open, and it hears of no leader until all are sent.
+ */
 async function starting(cluster: GuardedCluster): Promise<Subject> {
   const member = cluster.members[2];
   await cluster.start({ size: 3 });
@@ -154,7 +160,9 @@ async function restored(cluster: GuardedCluster): Promise<Subject> {
   return { member, callers: [formerRoot(cluster)], prove };
 }
 
-/** A leader after SIGTERM. It has closed its ports, and serves its open connections until another member has taken over. */
+/**
+ * A leader after SIGTERM. It has closed its ports, and serves its open connections until another member has taken over.
+ */
 async function stopping(cluster: GuardedCluster): Promise<Subject> {
   const [member, successor] = cluster.members;
   await cluster.start({ size: 3 });

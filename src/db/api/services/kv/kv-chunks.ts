@@ -35,8 +35,8 @@ const JOINED_BYTES_MAX = 16_384;
 const NO_IDS = new Uint8Array(0);
 
 /**
- * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large answer
- * are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
+ * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large
+ * answer are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
  * the client stalls (see drain-timeout.ts).
  */
 export function* readRange(store: StoreReader, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
