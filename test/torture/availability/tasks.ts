@@ -1,12 +1,16 @@
 // Planned maintenance, during which no call may fail.
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import http from "node:http";
 import path from "node:path";
 import { clientOf } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { KEY_PREFIX } from "./load.ts";
 import type { Scene } from "./scene.ts";
+
+const SHA256_BYTES = 32;
 
 /** Adds a fourth member, and removes it when it has caught up. */
 export async function addMember(scene: Scene): Promise<void> {
@@ -36,7 +40,10 @@ export async function rollingRestart({ cluster }: Scene): Promise<void> {
 export async function backUp(scene: Scene): Promise<void> {
   const file = path.join(scene.cluster.directory, "backup.db");
   await scene.etcdctl(scene.member, "snapshot", "save", file);
-  await scene.etcdctl(scene.member, "snapshot", "status", file);
+  // etcdctl 3.6 has no `snapshot status`, so verify the checksum at the end of the file here.
+  const bytes = await readFile(file);
+  const digest = await crypto.subtle.digest("SHA-256", bytes.subarray(0, -SHA256_BYTES));
+  assert.ok(Buffer.from(digest).equals(bytes.subarray(-SHA256_BYTES)), "the backup's checksum is wrong");
   rmSync(file);
 }
 
