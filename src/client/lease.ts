@@ -93,7 +93,7 @@ async function requestRenewal(
     return response;
   } catch (error) {
     const isClusterWide = error instanceof RpcError && CLUSTER_WIDE_CODES.includes(error.code);
-    if (!isClusterWide) connection.moveOn(endpoint);
+    if (!isClusterWide) connection.moveOn(endpoint); // the next attempt uses another member
     throw error;
   } finally {
     cancelTimer();
@@ -126,21 +126,22 @@ async function* keepAliveLoop(
   let ttlMs = ttlSeconds * 1000;
   let expiresMs = askedMs + ttlMs;
   // The TTL counts from the request, so a slow grant leaves less time until the first renewal.
-  let nextMs = askedMs + ttlMs * RENEWAL_SHARE;
+  let nextAttemptMs = askedMs + ttlMs * RENEWAL_SHARE;
   const signals = [signal, connection.ended];
   for (;;) {
-    await within(undefined, { timeMs: Math.min(nextMs, expiresMs), signals });
+    // Sleep until the next attempt is due.
+    await within(undefined, { timeMs: Math.min(nextAttemptMs, expiresMs), signals });
     if (signals.some(({ aborted }) => aborted)) return;
     const timeoutMs = Math.min(connection.requestTimeoutMs, Math.max(RENEWAL_TIMEOUT_MS_MIN, ttlMs * RENEWAL_SHARE));
     const renewal = await renewOnce(connection, id, { timeoutMs, expiresMs, signals });
     if (renewal === undefined) {
       if (performance.now() >= expiresMs) throw new RpcError("not-found", "the lease expired before it was renewed");
-      nextMs = performance.now() + RETRY_PAUSE_MS;
+      nextAttemptMs = performance.now() + RETRY_PAUSE_MS;
       continue;
     }
     ttlMs = Number(renewal.response.TTL) * 1000;
     expiresMs = renewal.askedMs + ttlMs;
-    nextMs = renewal.askedMs + ttlMs * RENEWAL_SHARE;
+    nextAttemptMs = renewal.askedMs + ttlMs * RENEWAL_SHARE;
     yield renewal;
   }
 }

@@ -75,12 +75,12 @@ export class SnapshotFile {
     if (contentBytes < 0) throw new RpcError("data-loss", `the snapshot is cut short: ${this.#bytes} bytes`);
     const hash = createHash("sha256");
     const chunk = Buffer.alloc(CHUNK_BYTES);
-    const read = async (at: number, length: number): Promise<Buffer> => {
-      const { bytesRead } = await this.#handle.read(chunk, 0, length, at);
+    const read = async (offset: number, length: number): Promise<Buffer> => {
+      const { bytesRead } = await this.#handle.read(chunk, 0, length, offset);
       return chunk.subarray(0, bytesRead);
     };
-    for (let at = 0; at < contentBytes; at += CHUNK_BYTES)
-      hash.update(await read(at, Math.min(CHUNK_BYTES, contentBytes - at)));
+    for (let offset = 0; offset < contentBytes; offset += CHUNK_BYTES)
+      hash.update(await read(offset, Math.min(CHUNK_BYTES, contentBytes - offset)));
     if (!hash.digest().equals(await read(contentBytes, HASH_BYTES)))
       throw new RpcError("data-loss", "the snapshot is damaged: its hash does not fit; nothing is saved");
   }

@@ -21,6 +21,7 @@ export function within<T>(
     };
     const giveUp = (): void => end(() => resolve(undefined));
     const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may fire 1 ms early
+    // A deadline that is too distant for a timer, such as Infinity, is treated as no deadline.
     const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(giveUp, Math.max(0, leftMs));
     const listeners = signals.map((signal) => signal && onAbort(signal, giveUp));
     promise?.then(

@@ -118,7 +118,7 @@ export const compare = {
 /** Maps each comparison returned by `both` to the two comparisons that it represents. */
 const conjunctions = new WeakMap<Comparison, readonly Comparison[]>();
 
-/** The default of --max-txn-ops. */
+/** The most conditions that a member accepts in one transaction by default (--max-txn-ops). */
 const CONDITIONS_MAX = 128;
 
 /**
@@ -126,6 +126,7 @@ const CONDITIONS_MAX = 128;
  * checked if the result is used in a raw protobuf request, or if the expansion would exceed CONDITIONS_MAX.
  */
 export function both(first: Comparison, second: Comparison): Comparison {
+  // `first` itself stands for the pair, so that the result remains a valid protobuf comparison.
   conjunctions.set(first, [first, second]);
   return first;
 }

@@ -22,6 +22,7 @@ const WARN_AFTER = { ms: 10_000, conflicts: 5 };
 
 /** Whether the key's value is an integer that `client.increment` could add to. */
 function isCounter({ value }: KeyValue): boolean {
+  // `addToCounter` returns either the sum, or a string that says why the addition is impossible.
   return typeof addToCounter(value, 0) === "number";
 }
 

@@ -70,6 +70,7 @@ async function putGranting(
     grantTtlSeconds: BigInt(Math.min(ttlSeconds, Number.MAX_SAFE_INTEGER)), // avoids an int64 overflow
   };
   const request = requestOf(contender, { request: { case: "requestPut", value: put } });
+  // Called when an attempt ends with an unknown outcome, which means that it may still be applied.
   const onUnknown = (): void => {
     lease.mayBeGrantedLate = true;
   };
@@ -82,6 +83,7 @@ async function putGranting(
     return result;
   } catch (error) {
     if (isLeaseMissing(error)) {
+      // The cluster ignored `grantTtlSeconds`, so it does not support the combined write.
       connection.barrableLeases.refused();
       return undefined;
     }

@@ -124,14 +124,14 @@ export async function* observeLeader(
         signal,
       });
       for await (const { events } of watcher) {
-        const puts = events.filter(({ type, kv }) => type === "put" && keys.isContender(kv));
+        const candidatePuts = events.filter(({ type, kv }) => type === "put" && keys.isContender(kv));
         // Without a leader, any new candidate takes over. With a leader, every event other than a value update means
         // that its key has left the queue.
-        const hasNewLeader = leader === undefined && puts.length > 0;
-        const hasLeaderLeft = leader !== undefined && puts.length < events.length;
-        if (hasNewLeader || hasLeaderLeft) break;
-        const last = puts.at(-1);
-        if (last === undefined) continue;
+        const hasNewLeader = leader === undefined && candidatePuts.length > 0;
+        const hasLeaderLeft = leader !== undefined && candidatePuts.length < events.length;
+        if (hasNewLeader || hasLeaderLeft) break; // the outer loop reads the new leader
+        const last = candidatePuts.at(-1);
+        if (last === undefined) continue; // only unrelated keys have changed
         seenRevision = last.kv.modRevision;
         yield last.kv;
       }

@@ -53,7 +53,7 @@ interface Increment extends Cancellable {
 const METHOD = "client.increment";
 const RULES: OptionRules<IncrementOptions & ExpiryOption> = {
   by: rule("a safe integer", (value) => is.integer.accepts(value) && Number.isSafeInteger(Number(value))),
-  ttlSeconds: is.anything, // see `ttlOf`
+  ttlSeconds: is.anything, // validated by `ttlOf`
   withExpiry: is.flag,
   signal: is.signal,
 };
@@ -90,6 +90,7 @@ export class Counters {
     const { value, lease } = result;
     if (!isOn(options.withExpiry)) return value;
     if (lease === 0n) return { value, expiresAt: undefined };
+    // The result lacks the remaining time after a compare-and-swap, or if the lease was granted separately.
     const remainingMs = result.remainingMs ?? (await this.#remainingMs(lease, signal));
     return { value, expiresAt: new Date(RealDate.now() + remainingMs) };
   }
@@ -133,6 +134,7 @@ export class Counters {
     };
     const update = { method: METHOD, key, change, ttlSeconds, keepsDeadline: true, signal };
     const written = await updateInTurn(this.#client, turn, update);
+    // `written` is always defined here, because `change` never declines to write.
     return { value: Number(written?.text), lease: written?.lease ?? 0n, remainingMs: undefined };
   }
 

@@ -215,6 +215,7 @@ export class QueueTurn {
       return answer;
     } catch (error) {
       if (!(error instanceof RpcError) || error.code === "cancelled") throw error;
+      // An outage or an unknown outcome does not count as a response, so the shared timeout keeps running.
       if (isOutage(error)) responseWait.outage = error;
       else if (!(error instanceof IndeterminateError)) this.#recordResponse(); // a rejection is a response, too
       throw error;

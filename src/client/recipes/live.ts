@@ -160,6 +160,7 @@ export class LiveMap<T> implements Live<T> {
   async #follow(): Promise<void> {
     for (;;) {
       try {
+        // `#load` has always set the watcher by now. The empty array only satisfies the type checker.
         for await (const { events } of this.#watcher ?? []) await this.#apply(events);
         return;
       } catch (error) {
@@ -205,10 +206,11 @@ export class LiveMap<T> implements Live<T> {
    * the response header is ahead of them while a watch catches up.
    */
   async #apply(events: readonly WatchEvent[]): Promise<void> {
+    // The changes of the current revision. An undefined entry stands for a deletion.
     const staged = new Map<string, Entry<T> | undefined>();
-    await inChunks(events.entries(), this.#end.signal, ([at, { type, kv }]) => {
+    await inChunks(events.entries(), this.#end.signal, ([index, { type, kv }]) => {
       staged.set(this.#keyOf(kv), type === "put" ? this.#entryOf(kv.text) : undefined);
-      const isLastOfRevision = events[at + 1]?.kv.modRevision !== kv.modRevision;
+      const isLastOfRevision = events[index + 1]?.kv.modRevision !== kv.modRevision;
       if (!isLastOfRevision) return;
       for (const [key, entry] of staged) this.#content.set(key, entry);
       this.#publish(kv.modRevision, [...staged.keys()]);

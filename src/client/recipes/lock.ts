@@ -76,6 +76,7 @@ export class Lock implements Turn, AsyncDisposable {
   readonly #lease: KeptLease;
   readonly #connection: Connection;
   readonly #entry: QueueEntry;
+  /** Cancels the timer that starts the watch of the key or, once the timer has fired, the watch itself. */
   #stopWatching: () => void;
 
   private constructor(connection: Connection, session: LockSession, acquisition: Acquisition) {

@@ -7,8 +7,8 @@
 //
 // A shutdown affects the two modes differently. A pending claim is withdrawn, because this process will not run the
 // job. A finished job is still recorded, because it would otherwise run again. Withdrawing a claim revokes the leases
-// of its attempts and bars their ids (see db/mvcc/barred-ids.ts), so that the cluster rejects an attempt that arrives
-// late.
+// of its attempts and bars (blocks) their ids, so that the cluster rejects an attempt that arrives late (see
+// db/mvcc/barred-ids.ts).
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
@@ -111,7 +111,7 @@ export class OnceMark {
       .do(...put, read)
       .otherwise(read);
     this.#mayExist = true;
-    // If the commit throws, these leases stay in the set.
+    // Register the leases for cleanup in case the commit throws, and unregister them once it has returned.
     for (const { id } of leases) this.#unusedLeases.add(id);
     const { responses } = await commitExpiring(this.#client.connection, txn, { leases, signal });
     for (const { id } of leases) this.#unusedLeases.delete(id);

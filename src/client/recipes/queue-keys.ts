@@ -65,6 +65,7 @@ export class QueueKeys {
     return Buffer.concat([this.#prefix, toBytes(suffix)]);
   }
 
+  /** Returns the part after `name/` with one character per byte, so that string offsets are also byte offsets. */
   #suffix(key: Uint8Array): string {
     return toMapKey(key.subarray(this.#prefix.length));
   }

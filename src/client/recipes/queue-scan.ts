@@ -52,8 +52,8 @@ export async function scanQueue(source: QueueSource): Promise<ScannedQueue> {
 /** Scans the queue at one revision. Resolves with undefined if a restore changed the cluster id during the scan. */
 async function scanOnce(source: QueueSource): Promise<ScannedQueue | undefined> {
   const { keys } = source;
-  const { first, keysMax } = source.connection.pageSizes;
-  let limit = first;
+  const { first: firstPageSize, keysMax } = source.connection.pageSizes;
+  let limit = firstPageSize;
   let page = await readQueue(source, { limit, keysOnly: true });
   const { header } = page;
   const { revision } = header;

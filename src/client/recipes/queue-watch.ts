@@ -25,6 +25,7 @@ interface WatchedEntry {
 
 interface Waiter {
   readonly revision: number;
+  /** Takes a header if the waiter is first, or undefined if the waiter must read its position itself. */
   readonly resolve: (header: Header | undefined) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -78,6 +79,7 @@ export class QueueWatch {
     for (const waiter of this.#waiters.values()) waiter.resolve(undefined);
   }
 
+  /** Builds the copy and keeps it current. Every return closes the watch, so that waiters read their own positions. */
   async #run(page: GetResult): Promise<void> {
     const { connection, keys, signal } = this.#source;
     try {
@@ -86,7 +88,8 @@ export class QueueWatch {
         : { contenders: page.kvs, header: page.header };
       for (const kv of contenders.toSorted((one, other) => one.createRevision - other.createRevision))
         this.#contenders.set(toMapKey(kv.key), kv.createRevision);
-      if (header.clusterId !== this.clusterId) return;
+      const wasRestoredDuringScan = header.clusterId !== this.clusterId;
+      if (wasRestoredDuringScan) return;
       this.#header = header;
       for (const key of this.#waiters.keys()) this.#notify(key);
 
@@ -114,6 +117,7 @@ export class QueueWatch {
       const key = toMapKey(kv.key);
       if (type === "put") this.#contenders.set(key, kv.createRevision);
       else if (this.#contenders.delete(key)) deleted.push(key);
+      // Use the event's revision, because the header's revision is ahead of the events while a watch catches up.
       this.#header = { ...header, revision: kv.modRevision };
     }
     for (const key of deleted) this.#notify(key);

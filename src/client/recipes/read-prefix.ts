@@ -58,15 +58,15 @@ async function* pagesOf(
   { signal }: Cancellable,
 ): AsyncGenerator<GetResult, void, undefined> {
   const { key, rangeEnd } = keyRange(prefix, { prefix: true });
-  const { first, pairsMax } = client.connection.pageSizes;
-  let page = await client.get(key, { rangeEnd, limit: first, signal });
+  const { first: firstPageSize, pairsMax } = client.connection.pageSizes;
+  let page = await client.get(key, { rangeEnd, limit: firstPageSize, signal });
   const { revision, clusterId } = page.header;
   yield page;
   while (page.more) {
     const last = page.kvs.at(-1);
     if (last === undefined) return;
-    const largest = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
-    const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largest));
+    const largestPairBytes = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
+    const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largestPairBytes));
     const nextKey = Buffer.concat([last.key, Uint8Array.of(0)]); // the smallest key after `last.key`
     page = await client.get(nextKey, { rangeEnd, limit, revision, signal });
     if (page.header.clusterId !== clusterId)

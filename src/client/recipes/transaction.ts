@@ -208,6 +208,7 @@ class Attempt implements ClientTransaction {
     );
   }
 
+  /** Returns the cached read of `key`, joins its read in flight, or starts one. `name` is `toMapKey(key)`. */
   async #read(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
     const known = this.#reads.get(name);
     if (known !== undefined) return known.kv;
@@ -231,6 +232,7 @@ class Attempt implements ClientTransaction {
       if (isCompacted(error)) this.#isCompacted = true;
       throw error;
     } finally {
+      // No other read is sent while `#firstRead` is set, so this can only clear the read that was sent above.
       this.#firstRead = undefined;
     }
   }

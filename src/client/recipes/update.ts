@@ -1,10 +1,14 @@
 // Read-modify-write of one key, by compare-and-swap.
+//
+// A client's updates of the same key wait in a queue and take turns, so that they don't conflict with each other. The
+// calls in a queue share one timeout, which restarts whenever a response arrives (see key-queues.ts).
 
 import type { Cancellable } from "../connection/connection.ts";
 import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
 import { range } from "../kv/index.ts";
 import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 import { toRangeRequest } from "../kv/options.ts";
+import type { OperationResult } from "../kv/results.ts";
 import { compare, op } from "../kv/txn.ts";
 import { ConflictBackoff } from "./conflict.ts";
 import type { KeyQueues, QueueTurn } from "./key-queues.ts";
@@ -46,7 +50,7 @@ export async function updateInTurn(
   const read = toRangeRequest(key, {});
   const backoff = new ConflictBackoff(client, method, signal);
   for (;;) {
-    // `turn.ask` sends a request within the timeout that all calls in the key's queue share.
+    // `turn.ask` passes what is left of the queue's timeout to its callback, which sends the request.
     const { kvs } = await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }));
     const [kv] = kvs;
     const value = await change(kv);
@@ -58,23 +62,25 @@ export async function updateInTurn(
     if (newLease === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
     else txn.do(expiringPut(key, value, newLease), op.get(key, { keysOnly: true }));
     const leases = newLease === undefined ? [] : [newLease];
-    // The read's response restarted the queue's timeout, so the write can use the full request timeout.
+    // Unlike the read, the write ignores the remaining time, because the read's response has restarted the timeout.
     const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, { leases, signal }));
     if (succeeded) {
-      // Prefer the lease that was read back, because Keelson may reuse the key's existing lease. etcd always uses the
-      // requested lease, but may report 0n for it in a keys-only read.
-      const reportedLease = responses.find((response) => response.type === "get")?.kvs[0]?.lease;
-      const requestedLease = newLease?.id ?? kv?.lease ?? 0n;
-      return stateAfterPut({
-        key,
-        value,
-        before: kv,
-        revision: header.revision,
-        lease: reportedLease || requestedLease,
-      });
+      const lease = newLease === undefined ? (kv?.lease ?? 0n) : leaseAfterExpiringPut(responses, newLease.id);
+      return stateAfterPut({ key, value, before: kv, revision: header.revision, lease });
     }
     await backoff.pause(kv === undefined ? [] : [kv]);
   }
+}
+
+/**
+ * Returns a key's lease from the responses to a put with a TTL and a keys-only read of that key. The read is needed
+ * because Keelson may reuse the key's existing lease instead of granting the requested one.
+ */
+function leaseAfterExpiringPut(responses: readonly OperationResult[], requestedLease: bigint): bigint {
+  const readBack = responses.find((response) => response.type === "get")?.kvs[0];
+  const isLeaseReported = readBack !== undefined && readBack.lease !== 0n;
+  // etcd may omit the lease from a keys-only read, but it always uses the requested lease.
+  return isLeaseReported ? readBack.lease : requestedLease;
 }
 
 /** Computes the state of a key after a successful put, without reading it again. */

@@ -89,6 +89,7 @@ async function contend(
     if (waits) group = WaiterGroup.join(source);
     const { entry, page, position, search } = await enqueue(source, value, lease);
     const isFirst = position !== undefined && position.ahead === undefined;
+    // There is no shared watch if the contender will not wait, or if its group considers such a watch too costly.
     const watch = isFirst ? undefined : group?.watch(source, page);
     const wait = { ...source, entry, search, waits };
     const header = await (watch === undefined ? waitUntilFirst(wait, position) : waitWithSharedWatch(wait, watch));
@@ -170,6 +171,7 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
 
 /** Chooses a strategy from keys-only reads of the contender's own key and of the queue's first page. */
 function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): SearchStrategy {
+  // The contender's key was written with a lease, so the id 0 shows that the member omits leases from such reads.
   const omitsLeases = own.lease === 0n;
   if (omitsLeases) return "newest pairs";
   if (!page.more) return "newest keys";
@@ -196,20 +198,20 @@ interface Wait extends QueueSource {
 
 /**
  * Waits until no contender is older than `entry`. If `waits` is false, resolves with undefined instead of waiting.
- * `first` is the entry's initial position, if known. During an outage, the entry stays in the queue for as long as its
+ * `initial` is the entry's first position, if known. During an outage, the entry stays in the queue for as long as its
  * lease lasts.
  */
-async function waitUntilFirst(wait: Wait, first: Position | undefined): Promise<Header | undefined> {
+async function waitUntilFirst(wait: Wait, initial: Position | undefined): Promise<Header | undefined> {
   const { connection, signal, waits } = wait;
   let remaining: Position["remaining"];
-  let known = first;
+  let known = initial;
   for (;;) {
     signal.throwIfAborted();
     try {
       const position = known ?? (await readPosition(wait, remaining));
       known = undefined; // later iterations must read the position again
       const { ahead, header } = position;
-      remaining = position.remaining ?? remaining;
+      remaining = position.remaining ?? remaining; // keep the result of the latest full scan
       if (ahead === undefined) return header;
       if (!waits) return undefined;
       await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
@@ -259,6 +261,7 @@ async function readNewest(wait: Wait, remaining: Position["remaining"]): Promise
     if (search === "scan") return undefined;
     return readQueue(wait, { limit, ...NEWEST[search], maxCreateRevision: entry.revision });
   }
+  // An earlier scan has listed the contenders, oldest first. Read the last ones: the entry and its predecessors.
   const reads = remaining.slice(-limit).map(({ key }) => op.get(key));
   const { responses, header } = await commitTxn(connection, toTxnRequest({ do: reads }), { kind: "read", signal });
   const kvs = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));

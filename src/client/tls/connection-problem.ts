@@ -29,7 +29,7 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
   // An error without a code was created by this client, and already has a helpful message.
   if (!("code" in error)) return error.message;
   const firstLine = error.message.replace(/\n.*/s, "");
-  // An error during a write always has the code EPROTO, so only OpenSSL's text identifies it.
+  // Match on OpenSSL's text rather than on the code, because every TLS error during a write has the code EPROTO.
   return handshakeProblem(error.message, attempt) ?? firstLine;
 }
 

@@ -60,7 +60,7 @@ function chainProblem(presented: Presented, trusted: ExpectedServer["trusted"]):
 
 function nameProblem(leaf: Certificate, serverName: string): string | undefined {
   if (matchesHost(leaf, serverName)) return undefined;
-  const remedy =
-    hostListOf(leaf).length === 0 ? "reissue it with one" : "connect to one of its names, or set tls.serverName";
+  const lacksHostName = hostListOf(leaf).length === 0;
+  const remedy = lacksHostName ? "reissue it with one" : "connect to one of its names, or set tls.serverName";
   return `${wrongHost(leaf, serverName)}; ${remedy}`;
 }

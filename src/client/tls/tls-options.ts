@@ -68,7 +68,7 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
   if (cert === undefined && key !== undefined) throw new TlsOptionsError("key", "it needs its certificate, too");
   if (cert !== undefined && key === undefined) throw new TlsOptionsError("cert", "it needs its private key, too");
   const warnings: string[] = [];
-  // As in etcdctl, an incomplete block doesn't make the other CAs unusable.
+  // As in etcdctl, an incomplete PEM block doesn't make the other CAs unusable.
   const skip = (problem: string): void =>
     void warnings.push(`tls.ca: ${describeSource(ca)} ${problem}: that part is ignored`);
   const trusted =
@@ -121,6 +121,7 @@ function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) =>
 
 /** Returns a hint if `source` looks like a file path that was passed as PEM text, and otherwise an empty string. */
 function hintFor(source: PemSource): string {
+  // PEM text always contains line breaks and the dashes of "-----BEGIN".
   const isPath = typeof source === "string" && source !== "" && !/\n|-----/.test(source);
   return isPath ? `; a file is given as { file: ${JSON.stringify(source)} }` : "";
 }

@@ -44,6 +44,7 @@ export async function* history(
   key: Bytes,
   { signal, ...selection }: HistoryOptions,
 ): AsyncGenerator<WatchedChange, void, undefined> {
+  // This read finds the current revision, at which the history ends.
   const { header } = await range(connection, toRangeRequest(key, { ...selection, countOnly: true }), { signal });
   const keys = keyRange(key, selection);
   const to = header.revision;
@@ -62,6 +63,7 @@ export async function* history(
       }
       return; // cancelled, or the client was closed
     } catch (error) {
+      // Replay again, either from the oldest retained revision or with the fallback that watches all keys.
       if (error instanceof CompactedError) from = error.compactRevision;
       else if (error instanceof NoProgressError) noProgress = error;
       else throw error;

@@ -80,9 +80,9 @@ const SMALLEST_KEY = Uint8Array.of(0);
 export async function* watchMessages(
   connection: Connection,
   request: MessageInitShape<typeof WatchCreateRequestSchema>,
-  { signal: given, lost, resumed, ...options }: WatchMessagesOptions,
+  { signal: callerSignal, lost, resumed, ...options }: WatchMessagesOptions,
 ): AsyncGenerator<WatchResponse, void, undefined> {
-  const end = new LinkedAbort([given, connection.ended]);
+  const end = new LinkedAbort([callerSignal, connection.ended]);
   const { signal } = end;
   const position = new WatchPosition(request.startRevision ?? 0n);
   const history = new WatchedHistory();
@@ -115,7 +115,9 @@ export async function* watchMessages(
           isLost = false;
           const message = position.take(response);
           retriesSinceResponse = 0;
+          // Skip fragments, events that were already delivered, and the repeated `created` response of a resumed watch.
           if (message === undefined || hasResumed) continue;
+          // Progress notifications are always enabled on the stream, but are delivered only if the caller asked.
           const isProgress = !message.created && message.events.length === 0;
           if (isProgress && request.progressNotify !== true) continue;
           yield message;
@@ -148,6 +150,7 @@ export async function* watchMessages(
   // If a failure closed the connection (see `Connection.fail`), throw. A watch ends normally only at the caller's
   // request.
   const { ended } = connection;
+  // `signal` takes the reason of the source that aborted first: the caller's signal, or the connection.
   const wasEndedByConnection = signal.reason === ended.reason;
   if (wasEndedByConnection && ended.reason instanceof RpcError) throw closedError(ended);
 }
@@ -204,6 +207,7 @@ async function* watchOnOneStream(
     if (!signal.aborted) connection.moveOn(endpoint); // members end streams when they are about to exit
   } catch (error) {
     if (!(error instanceof StreamError)) throw error;
+    // Switch to another member if the status shows that the problem lies with this one.
     if (leavesMember({ type: "status", ...error })) connection.moveOn(endpoint);
     throw rpcErrorOf(error);
   } finally {

@@ -49,6 +49,7 @@ export const WATCH_RULES: OptionRules<WatchOptions> = {
   ...KEY_SELECTION,
   startRevision: orNone(is.integer),
   prevKv: is.flag,
+  // The singular forms "put" and "delete" are accepted too.
   without: rule('"puts" or "deletes"', (value) => /^(put|delete)s?$/.test(String(value))),
   progressNotify: is.flag,
   requireLeader: is.flag,
@@ -171,7 +172,8 @@ function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<type
 
 function filtersOf(without: WatchOptions["without"]): WatchCreateRequest_FilterType[] {
   if (!without) return [];
-  return [without.startsWith("put") ? WatchCreateRequest_FilterType.NOPUT : WatchCreateRequest_FilterType.NODELETE];
+  const omitsPuts = without.startsWith("put"); // "puts" or "put"
+  return [omitsPuts ? WatchCreateRequest_FilterType.NOPUT : WatchCreateRequest_FilterType.NODELETE];
 }
 
 function eventOf({ type, kv, prevKv }: EventMessage): WatchEvent {

@@ -2,9 +2,9 @@
 // response as an error. If the response is missing, it counts later gets of that value as wrong. So when a leader dies,
 // its successor has to know which puts were answered.
 //
-// The leader answers a put when it has applied it, and notifies one follower. Say 1 answers put 7, notifies 2, and
-// crashes; 3 is elected. In the new term every replica reports what it knows: 2 reports put 7, so 3 does not answer it
-// again. If 2 is cut off, 3 can't know whether put 7 was answered. The put is "in doubt" until 2 is back; meanwhile
+// The leader answers a put when it has applied it, and notifies one follower. Say A answers put 7, notifies B, and
+// crashes; C is elected. In the new term every replica reports what it knows: B reports put 7, so C does not answer it
+// again. If B is cut off, C can't know whether put 7 was answered. The put is "in doubt" until B is back; meanwhile
 // only requests for its key wait.
 import type { CourseAddress } from "../protocol.ts";
 import type { PutCommand } from "./store.ts";
@@ -30,6 +30,7 @@ export interface AnsweredReport extends Answered {
 /** One replica's knowledge of answered puts. A put is "open" if it is applied, but not known to be answered. */
 export class Answers {
   readonly #others: readonly CourseAddress[];
+  /** How long after the start of a term the leader waits for missing reports before it answers puts in doubt. */
   readonly #doubtMs: number;
   #answered: Answered;
   /** Applied puts that are not known to be answered, in log order. */
@@ -129,6 +130,7 @@ function covers({ through, doubtful }: Answered, index: number): boolean {
 function merge(one: Answered, other: Answered): Answered {
   const isOpen = (index: number) => !covers(one, index) && !covers(other, index);
   const doubtful = [...new Set([...one.doubtful, ...other.doubtful])].filter(isOpen);
+  // Unless `other` reaches further, it can only remove indexes from `one.doubtful`, so comparing lengths is enough.
   const addsNothing = other.through <= one.through && doubtful.length === one.doubtful.length;
   if (addsNothing) return one;
   return { through: Math.max(one.through, other.through), doubtful };
