@@ -30,8 +30,9 @@ export function noteDeath(raft: Raft, id: NodeId): void {
   voting.leader = undefined;
   // Forget the last contact with the leader, so that this node may vote immediately.
   node.lastLeaderContactAt = Number.NEGATIVE_INFINITY;
-  // Respond to the held PreVote only if it is recent. A stale one would be rejected for its outdated log, and its
-  // sender would count that rejection against its newer request.
+  // `held` is the latest PreVote that this node left unanswered while it believed the leader to be alive. Respond only
+  // if it is recent. A stale one would be rejected for its outdated log, and its sender would count that rejection
+  // against its newer request.
   const held = voting.heldPreVote;
   const isRecent = held !== undefined && raft.now - held.at <= config.heartbeatTicks * config.tickMs;
   if (isRecent) handlePreVote(raft, held.message);

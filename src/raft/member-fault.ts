@@ -27,7 +27,9 @@ export function faultShownBy(raft: Raft, progress: Progress, response: AppendEnt
   const { from, success, matchIndex, conflictIndex, sentAt } = response;
   // A follower can acknowledge more than the leader has only if it has committed entries of another log.
   if (success) return matchIndex > log.lastIndex ? "other-log" : undefined;
-  // This is how a follower signals that our log contradicts its committed entries (rejectDivergedLog).
+  // In a rejection, `matchIndex` echoes the rejected prevLogIndex. The follower searches backwards from there for
+  // `conflictIndex`, the last index at which the logs could still match, so ordinarily that is never the higher one. A
+  // follower sets it higher on purpose to report that our log contradicts its committed entries (rejectDivergedLog).
   if (conflictIndex > matchIndex) return "other-log";
   // The follower lacks entries that it had acknowledged before the request was sent, so reordering can't explain it.
   const isLost = conflictIndex < progress.matchIndex && sentAt > progress.matchedAt;
@@ -46,6 +48,7 @@ export function noteFault(
 ): void {
   if (progress.fault !== fault) warn(raft, `member ${id} ${warnings[fault]}`);
   progress.fault = fault;
+  // A probe at the end of the log has no entries to carry, so it is a plain heartbeat.
   becomeProbe(progress, raft.stateMachine.log.lastIndex + 1);
 }
 

@@ -75,7 +75,8 @@ export interface AppendEntriesResponse extends Envelope, LeadershipProof {
   readonly matchIndex: LogIndex;
   /**
    * On rejection, the last index at which the logs could still match, and the follower's term there (fast backtracking,
-   * §5.3). A conflictIndex above matchIndex means that the leader's log contradicts committed entries.
+   * §5.3). Ordinarily it is at most the rejected prevLogIndex. A higher value is reserved for reporting that the
+   * leader's log contradicts the follower's committed entries.
    */
   readonly conflictIndex: LogIndex;
   readonly conflictTerm: Term;

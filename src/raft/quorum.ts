@@ -50,9 +50,9 @@ export function completeQuorum(
   const chosen: NodeId[] = [];
   for (const id of new Set(candidates)) {
     if (covered.has(id)) continue;
-    const useful = halves.filter((half) => half.missing > 0 && half.voters.includes(id));
-    if (useful.length === 0) continue;
-    for (const half of useful) half.missing--;
+    const halvesInNeed = halves.filter((half) => half.missing > 0 && half.voters.includes(id));
+    if (halvesInNeed.length === 0) continue;
+    for (const half of halvesInNeed) half.missing--;
     chosen.push(id);
   }
   return chosen;

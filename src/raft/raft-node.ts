@@ -110,6 +110,7 @@ export class RaftNode {
   /** Returns why proposeMembership would reject these changes now, or undefined if it would accept them. */
   refusalOfMembership(changes: readonly MembershipChange[]): Refusal | undefined {
     const checked = checkMembershipChange(this.#raft, changes);
+    // Only a Refusal has the field `accepted`, which is always false.
     const isRefusal = "accepted" in checked;
     return isRefusal ? checked : undefined;
   }
@@ -422,6 +423,7 @@ export class RaftNode {
     );
     this.#lastAppliedReady = ready.number;
     const lastEntry = ready.committedEntries.at(-1);
+    // Committed entries follow the Ready's snapshot, if it has one. A Ready with neither has applied nothing.
     const appliedIndex = lastEntry === undefined ? ready.snapshot?.lastIncludedIndex : lastEntry.index;
     if (appliedIndex !== undefined) stateMachine.lastApplied = Math.max(stateMachine.lastApplied, appliedIndex);
   }
@@ -431,7 +433,8 @@ export class RaftNode {
     const raft = this.#raft;
     assert(now >= raft.now, "the clock is monotonic");
     raft.now = now;
-    // If the node was created without `now`, these times may be Infinity (raft.ts). The first event then sets them.
+    // If the node was created without `now`, Infinity stands in for its unknown start time, and the first event
+    // replaces it here. Any other value is at most `now`, and stays unchanged.
     raft.node.leaderlessStartAt = Math.min(raft.node.leaderlessStartAt, now);
     raft.node.lastLeaderContactAt = Math.min(raft.node.lastLeaderContactAt, now);
     return this.#change(handler);

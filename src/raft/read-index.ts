@@ -111,6 +111,7 @@ export function takeForwardedRead(raft: Raft, { from, term, context: onWire, rea
   else raft.outbox.readStates.push({ context: read.context, readIndex });
 }
 
+/** The latest round that a voter has echoed, or 0 if none. The leader confirms its own round by starting it. */
 function confirmedRound(raft: Raft, id: NodeId): number {
   if (id === raft.node.id) return raft.leader?.round ?? 0;
   return raft.leader?.progress.get(id)?.ackedRound ?? 0;

@@ -55,7 +55,8 @@ function rejectOlderTerm(raft: Raft, message: Message): void {
   switch (message.type) {
     case "AppendEntries":
     case "InstallSnapshot": {
-      // Only the term counts: the clock and round of an older leader mean nothing to the leader of this term.
+      // Only the term matters, so this response also serves for InstallSnapshot. `sentAt` and `round` aren't echoed:
+      // the recipient may lead the current term by now, and must not mistake them for proof of that leadership.
       const refusal = { success: false, matchIndex: 0, conflictIndex: 0, conflictTerm: 0, sentAt: 0, round: 0 };
       sendAfterPersist(raft, { type: "AppendEntriesResponse", ...envelope, ...refusal });
       return;

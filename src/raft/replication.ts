@@ -40,6 +40,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
   if (progress.fault !== undefined) progress.nextIndex = log.lastIndex + 1;
   const prevLogIndex = progress.nextIndex - 1;
   const prevLogTerm = log.termAt(prevLogIndex);
+  // Continue a snapshot transfer, or start one if the previous entry has been compacted, so that its term is unknown.
   if (progress.state === "snapshot" || prevLogTerm === undefined) {
     sendSnapshotChunk(raft, id, progress);
     return;
@@ -122,6 +123,7 @@ function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
   // Probes and snapshot chunks are sent one at a time.
   if (progress.state !== "replicate") return !awaitsResponse(progress);
   if (progress.nextIndex <= stateMachine.log.lastIndex) return !progress.inflights.isFull(config);
+  // All entries have been sent. Thrifty replication usually lets a new commit index wait for the next message.
   const mustHearCommit = config.replication === "eager" || leader?.transfer?.target === id;
   return mustHearCommit && progress.sentCommit < stateMachine.commitIndex;
 }
@@ -146,9 +148,10 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
   const progress = raft.leader?.progress.get(id);
   assert(progress !== undefined, "only followers are sent to");
   do {
-    const before = progress.nextIndex;
+    const previousNextIndex = progress.nextIndex;
     sendAppend(raft, id, { replyWanted: true });
-    if (progress.state !== "replicate" || progress.nextIndex === before) return;
+    // Stop after a probe or a snapshot chunk, which are sent one at a time, and after an append without entries.
+    if (progress.state !== "replicate" || progress.nextIndex === previousNextIndex) return;
   } while (progress.nextIndex <= raft.stateMachine.log.lastIndex && !progress.inflights.isFull(raft.config));
 }
 
@@ -257,8 +260,8 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
   assert(leader !== undefined && snapshot !== undefined, "compacted entries are in a snapshot");
   // A transfer keeps its snapshot even if the leader compacts again. It switches to the newest snapshot only while the
   // follower is unresponsive and the transfer is still at offset 0.
-  const isIdle = !progress.responsive && progress.transfer?.offset === 0;
-  if (progress.state !== "snapshot" || isIdle) becomeSnapshot(progress, snapshot);
+  const maySwitchSnapshot = !progress.responsive && progress.transfer?.offset === 0;
+  if (progress.state !== "snapshot" || maySwitchSnapshot) becomeSnapshot(progress, snapshot);
   const { transfer } = progress;
   assert(transfer !== undefined, "a follower in state snapshot has a transfer");
   const { state, lastIncludedIndex, lastIncludedTerm, membership } = transfer.snapshot;

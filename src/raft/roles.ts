@@ -74,6 +74,7 @@ function followMembership(raft: Raft): void {
   const { leader, node, stateMachine } = raft;
   assert(leader !== undefined, "only a leader follows the membership");
   const entering = members(stateMachine.memberships.current).filter((id) => id !== node.id && !leader.progress.has(id));
+  // The first probe starts at the last entry, which is the membership change that has just been appended.
   for (const id of entering) leader.progress.set(id, newProgress(stateMachine.log.lastIndex));
 }
 

@@ -85,6 +85,7 @@ function tickTransfer(raft: Raft): void {
   if (transfer.elapsedTicks >= config.electionTimeoutTicks) leader.transfer = undefined;
 }
 
+/** Whether the leader and the followers that have responded within an election timeout form a quorum. */
 function hasActiveQuorum(raft: Raft): boolean {
   const { leader, config, stateMachine, node } = raft;
   if (leader === undefined) return false;

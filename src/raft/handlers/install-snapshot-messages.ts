@@ -146,8 +146,8 @@ function respond(
   sendAfterPersist(raft, { type: "InstallSnapshotResponse", from: node.id, to: from, term, ...echoed, ...answer });
 }
 
-function concatenate({ chunks, offset }: IncomingSnapshot): Uint8Array {
-  const whole = new Uint8Array(offset);
+function concatenate({ chunks, offset: receivedBytes }: IncomingSnapshot): Uint8Array {
+  const whole = new Uint8Array(receivedBytes);
   let at = 0;
   for (const chunk of chunks) {
     whole.set(chunk, at);

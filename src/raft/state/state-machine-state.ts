@@ -27,6 +27,7 @@ export interface StateMachineState {
 }
 
 export interface IncomingSnapshot {
+  /** The term of the leader that is sending the snapshot. */
   readonly term: Term;
   readonly lastIncludedIndex: LogIndex;
   readonly lastIncludedTerm: Term;

@@ -111,6 +111,7 @@ interface RunOptions extends Required<WaitOptions>, AutoStartEvents {
 export class AutoStart {
   readonly #ports: AutoStartPorts;
   readonly #config: StartConfig;
+  /** The state machine that decides from the peers' reports whether to bootstrap, join, resume or wait. */
   readonly #newcomer: Newcomer;
   /** The old data in the directory, or undefined if the directory is empty. */
   readonly #former: FormerData | undefined;
@@ -123,7 +124,7 @@ export class AutoStart {
   /** The caller must have locked the directory, and closed the files of `former`. */
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
     // An empty directory gets a random member id, which is persisted before any peer sees it.
-    const id = former === undefined ? ensureDrawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
+    const randomId = former === undefined ? ensureDrawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
     const { record, moved } = former ?? {};
     const identity = record?.identity;
@@ -133,7 +134,7 @@ export class AutoStart {
     this.#former = former;
     this.#newcomer = new Newcomer(
       {
-        id,
+        id: randomId,
         name,
         peerUrls,
         seeds,
@@ -146,7 +147,8 @@ export class AutoStart {
       ports.runtime.clock.now(),
     );
     if (identity !== undefined) this.#addRecordedPeers(identity);
-    const memberId = id ?? identity?.memberId ?? UNKNOWN_ID;
+    // There is neither a random id nor a former one if the identity file is corrupt.
+    const memberId = randomId ?? identity?.memberId ?? UNKNOWN_ID;
     this.identity = identity?.forked ? identity : { ...NEW_IDENTITY, clusterId: UNKNOWN_ID, memberId };
   }
 
@@ -193,6 +195,7 @@ export class AutoStart {
     const replacement = this.#former === undefined ? undefined : new Replacement(this.#config, this.#former, ports);
     const place = await this.#find(access, options, { origins, replacement });
     options.requireUnchanged();
+    // Only a Resumption has a `type`. It lets a moved member keep its id and its data.
     const isResumption = "type" in place;
     if (isResumption) return this.#resume(place, options);
     options.decided?.(place);
@@ -342,10 +345,12 @@ function identityAt(
   };
   const previous = former?.record?.identity;
   if (previous !== undefined) {
+    // `formerIds` is absent until the first replacement is recorded.
     const formerIds = [...(previous.formerIds ?? []), previous.memberId];
     identity = { ...identity, formerIds: formerIds.slice(-FORMER_IDS_MAX) };
   }
   if (former?.lacksLog) identity = { ...identity, beganWithoutLog: true };
-  if (place.how !== "begin") identity = { ...identity, catchingUp: true };
+  const bootstrapsCluster = place.how === "begin";
+  if (!bootstrapsCluster) identity = { ...identity, catchingUp: true };
   return identity;
 }

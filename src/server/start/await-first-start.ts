@@ -33,6 +33,7 @@ export async function awaitFirstStart(
   const identity = firstIdentity(config);
   const others = firstMembersOf(config).filter(({ id }) => id !== identity.memberId);
   if (others.length === 0) return identity;
+  /** The latest response of each polled peer. Undefined if the peer is silent, or belongs to another cluster. */
   const answers = new Map<bigint, RemoteMember | undefined>();
   /**
    * Maps each peer that belongs to another cluster to that cluster's id. An entry stays when its peer stops responding,
@@ -67,22 +68,23 @@ export async function awaitFirstStart(
     }
   };
   for (const other of others) poll(other).catch(decided.reject);
+  // If one polling loop throws, `finally` stops the others.
   const verdict = await decided.promise.finally(() => {
     isDecided = true;
   });
   options.requireUnchanged?.();
-  const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
-  const found = firstIdentity(config, restored?.backup);
+  const restoredPeer = [...answers.values()].find((answer) => answer?.backup !== undefined);
+  const identityInCluster = firstIdentity(config, restoredPeer?.backup);
   // "published" means that the cluster has recorded this member's client URLs, so the member has run before.
-  if (verdict !== "begin") throw dataLossError(found, verdict);
+  if (verdict !== "begin") throw dataLossError(identityInCluster, verdict);
   // If the peers were restored from a backup, this member lacks the data, and must not form a majority with other empty
   // members. It therefore starts with only their addresses (`foundMembers`), and learns the membership from the leader.
-  if (restored !== undefined)
+  if (restoredPeer !== undefined)
     return {
-      ...found,
-      ...originOf(restored),
+      ...identityInCluster,
+      ...originOf(restoredPeer),
       firstMembers: [],
-      foundMembers: restored.members.map(unstarted),
+      foundMembers: restoredPeer.members.map(unstarted),
       catchingUp: true,
     };
   // If no peer has voted or stored an entry (all are "blank"), nothing is committed, and there is no need to catch up.

@@ -29,5 +29,6 @@ export function requireNeverStarted(ids: Ids, remote: RemoteMember): void {
   if (remote.clusterId !== ids.clusterId) return; // the transport refuses such a peer, and logs it
   const known = remote.members.find(({ id }) => id === ids.memberId);
   if (known === undefined) throw dataLossError(ids, "removed");
-  if (known.clientUrls.length > 0) throw dataLossError(ids, "published");
+  const hasRunBefore = known.clientUrls.length > 0;
+  if (hasRunBefore) throw dataLossError(ids, "published");
 }

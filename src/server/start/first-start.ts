@@ -76,7 +76,8 @@ function evidenceOf(
   const isPublished = (id: bigint): boolean =>
     answer.members.some((member) => member.id === id && member.clientUrls.length > 0);
   if (isPublished(memberId)) return "published";
-  // The responder may not be the expected peer: that peer may have been replaced, or its address may lead back to us.
+  // The responder may not be the expected peer: that peer may have been replaced, or its address may lead back to us. A
+  // responder that doesn't report its id is assumed to be the expected one.
   const answering = answer.memberId ?? peer.id;
   // The first release doesn't report `isBlank`. Such a peer counts as blank while it knows of no published member.
   const knowsPublishedMember = answer.members.some(({ id }) => isPublished(id));

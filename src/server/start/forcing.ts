@@ -27,6 +27,7 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   if (config.forceDespiteLeader !== true) await requireClusterDown(config, identity, parts);
   const epoch = drawId(access.runtime);
   const ownEntry = recorded.members.find(({ id }) => id === identity.memberId);
+  // A member that has only just joined isn't listed in its own log yet, and so has no recorded URLs.
   const oldUrls = ownEntry?.peerUrls ?? [];
   // If the member's address has changed too, record that, so that joining members connect to the new address.
   // `isRelocating` means that it changed at an earlier start, and that the store may still have the old one.

@@ -43,9 +43,9 @@ export async function awaitEmptySeeds(
   const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
   for (;;) {
     const answers = await askKnownPeers(config, { identity, members: [], access: { ...access, isNewcomer: true } });
-    const others = answers.filter(({ report }) => report?.type !== "empty");
-    if (others.length === 0) return;
-    const withData = others.filter(({ report }) => report !== undefined);
+    const silentOrWithData = answers.filter(({ report }) => report?.type !== "empty");
+    if (silentOrWithData.length === 0) return;
+    const withData = silentOrWithData.filter(({ report }) => report !== undefined);
     if (withData.length > 0) {
       await sleep(clock, LINGER_MS);
       throw new ServerConfigError(
@@ -54,8 +54,8 @@ export async function awaitEmptySeeds(
     }
     ports.waiting?.();
     reporter.waits({
-      step: `it was alone, and waits for ${namesOf(others)}`,
-      peers: namesOf(others),
+      step: `it was alone, and waits for ${namesOf(silentOrWithData)}`,
+      peers: namesOf(silentOrWithData),
       message:
         "waiting to grow into a cluster: start all other members, with empty directories and the same secret or CA",
     });
@@ -77,13 +77,15 @@ export async function isOnlyRestoredSeed(
   const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
   const known = { identity, members: identity.firstMembers, access: { ...access, isNewcomer: true } };
   for (;;) {
-    const others = (await askKnownPeers(config, known)).filter(({ report }) => report?.type !== "empty");
-    if (others.length === 0) return true;
-    if (others.some(({ report }) => report !== undefined)) return false;
+    const answers = await askKnownPeers(config, known);
+    const silentOrWithData = answers.filter(({ report }) => report?.type !== "empty");
+    if (silentOrWithData.length === 0) return true;
+    const anyHasData = silentOrWithData.some(({ report }) => report !== undefined);
+    if (anyHasData) return false;
     ports.waiting?.();
     reporter.waits({
-      step: `it was restored, and waits for ${namesOf(others)}`,
-      peers: namesOf(others),
+      step: `it was restored, and waits for ${namesOf(silentOrWithData)}`,
+      peers: namesOf(silentOrWithData),
       message:
         "waiting after a restore: start the other members, all with the same backup or all with empty directories",
     });

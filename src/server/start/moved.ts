@@ -18,13 +18,15 @@ export function beginMove(
   const moveId = record.identity.moveId ?? drawId(runtime);
   record.moved(moveId);
   const { members, ...votersAndLogPosition } = recorded;
+  // The old URLs are unknown if the member has only just joined, so that its own log doesn't list it yet.
   const from = members.find((member) => member.id === id)?.peerUrls ?? [];
   return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, ...votersAndLogPosition };
 }
 
 /**
  * Returns the member's peer URLs according to its own files. The log of a member that has just joined doesn't list it
- * yet, so this falls back to the member list that it received when it joined.
+ * yet, so this falls back to the member list that it received when it joined. Returns an empty list if neither
+ * has URLs for the member.
  */
 export function recordedUrls(
   { memberId, foundMembers }: MemberIdentity,

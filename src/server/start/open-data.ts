@@ -119,6 +119,7 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
     record.beganForcing(drawId(host.runtime), undefined);
     return "reopen";
   }
+  // The identity file may not record any peer URLs, but then the member doesn't count as moved.
   const previousUrls = identity.peerUrls ?? [];
   const currentUrls = config.initialAdvertisePeerUrls;
   // A new host name for the same address doesn't count as a move.
@@ -146,6 +147,7 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   const { from, to } = moved.mover;
   const hasSameUrls = from.join() === to.join();
   if (hasSameUrls) return recordStart(config, opened, host);
+  // Continue as a moved member, which gets the new URLs recorded.
   return { record, moved };
 }
 
@@ -181,6 +183,7 @@ function recordStart(config: StartConfig, { record, data }: Opened, { log }: Sta
 
 /** Whether this is an initial member of a new or restored cluster that hasn't taken part in an election yet. */
 function beginsCluster(identity: MemberIdentity, { recovered }: DataFiles): boolean {
+  // The log of a restored cluster begins in a fixed term. Any term above the first one stems from an election.
   const firstTerm = identity.backup === undefined ? 0 : RESTORED.term;
   const isFirst = identity.firstMembers.length > 0 && identity.catchingUp !== true;
   return isFirst && (recovered.hardState?.currentTerm ?? 0) <= firstTerm;

@@ -55,6 +55,7 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
     const resources = host.resources.use(new AsyncDisposableStack());
     const waiting = withWaits(config, host);
     const opened = await openData(config, found, { ...waiting, resources, peers });
+    // Only successfully opened files have `storage`. Any other object describes data that can't be used as it is.
     const isUsable = opened !== "reopen" && "storage" in opened;
     if (isUsable) {
       peers.identify(found.record);
@@ -84,7 +85,8 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   // A crash may have left behind the provisional id from before the identity was written.
   if (isAuto) forgetDrawnId(dataLayout(config), host.files);
   const { record } = stored;
-  if (record === undefined) return await discoverIdentity(config, stored, host);
+  const isIdentityCorrupt = record === undefined;
+  if (isIdentityCorrupt) return await discoverIdentity(config, stored, host);
   const { identity } = record;
   const standing = standingOf(identity, config);
   // The member's log has diverged from its cluster's ("forked"), or its data is rolled back or corrupt ("unfit").
@@ -100,6 +102,7 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
       if (isAuto) return await discoverIdentity(config, { record }, host);
       return await waitAsForked(config, identity, withWaits(config, host));
     case "unfit": {
+      // `identity.unfit` names the reason for distrusting the data, and DOUBTS has its description.
       const problem = identity.unfit === undefined ? undefined : DOUBTS[identity.unfit];
       return await discoverIdentity(config, { record, problem }, host);
     }

@@ -32,7 +32,9 @@ export async function awaitOwnAddress(
   const reporter = new WaitReporter(ports, { quietMs: 0, clock });
   for (;;) {
     const { hasDuplicate, reachesSelf } = await callOwnUrls(urls, record.identity, ports);
-    const isCopy = hasDuplicate || (record.identity.isCopy && !reachesSelf);
+    // Silence doesn't clear an earlier mark, because the original may only be restarting.
+    const staysMarkedAsCopy = record.identity.isCopy && !reachesSelf;
+    const isCopy = hasDuplicate || staysMarkedAsCopy;
     if (!isCopy) {
       record.foundOriginal();
       return;
@@ -62,8 +64,8 @@ async function callOwnUrls(
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
   const answers = await askProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
-  // An original that runs an earlier release, or without `auto`, doesn't serve /process, so fall back to /members.
-  // This process doesn't serve /members yet, so any response comes from another one.
+  // askProcesses requests /process, which an original doesn't serve if it runs an earlier release, or without `auto`.
+  // So fall back to /members (askBy). This process doesn't serve that yet, so any response comes from another one.
   const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
   const members = needsFallback ? await askBy(quiet)(urls) : [];
   const hasDuplicate =

@@ -24,9 +24,9 @@ export async function runAndRejoin(
     }).catch((error: unknown) => {
       if (!(error instanceof DirectoryChangedError)) throw error;
       log.warn(`${error.message}; starting again`);
-      return "changed" as const;
+      return "directory-changed" as const;
     });
-    if (ending === "unfit" || ending === "changed") continue;
+    if (ending === "unfit" || ending === "directory-changed") continue;
     const wasRemovedWhileDown = ending === "removed" && !hadLeader;
     if (!wasRemovedWhileDown || config.initialClusterState !== "auto") return ending;
     // Mark the identity file as removed, so that the next start joins under a new id.

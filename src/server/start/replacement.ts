@@ -136,6 +136,8 @@ export class Replacement {
   async clearDirectory(): Promise<void> {
     const { files, clock, log } = this.#ports;
     const { record, problem } = this.#former;
+    // The directory is named after the former id, which the cluster has removed by now, whatever the cause. The name
+    // "damaged" is only for a corrupt identity file, where that id is unknown.
     const prefix = this.#cause === "forked" ? "forked" : "removed";
     const label = record === undefined ? "damaged" : `${prefix}-${this.#formerId}`;
     const directory = asideDirectory(this.#layout, label, files);

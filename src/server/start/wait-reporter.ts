@@ -73,7 +73,8 @@ export class WaitReporter {
     const wasLoggedRecently = this.#logged?.line === line && nowMs - this.#logged.atMs < LOG_INTERVAL_MS;
     if (wasLoggedRecently) return;
     this.#logged = { line, atMs: nowMs };
-    if (cause === "peers" || cause === "surplus") log.warn({ waitsFor: peers }, message);
+    const mayEndWithoutOperator = cause === "peers" || cause === "surplus";
+    if (mayEndWithoutOperator) log.warn({ waitsFor: peers }, message);
     else log.error(message);
   }
 }
