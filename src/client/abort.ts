@@ -41,6 +41,7 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
 export function checkBeforeReads(signal: AbortSignal, check: () => void): void {
   const isAborted = (): boolean => {
     check();
+    // Call the original getter. Reading `signal.aborted` would call this function again.
     return Reflect.get(AbortSignal.prototype, "aborted", signal);
   };
   Object.defineProperty(signal, "aborted", { get: isAborted });
@@ -60,6 +61,7 @@ export class LinkedAbort implements Disposable {
   readonly #unlinks: readonly (() => void)[] = [];
 
   constructor(signals: readonly (AbortSignal | undefined)[]) {
+    // JavaScript callers may pass null for "no signal".
     const sources = signals.filter((signal) => signal !== undefined && signal !== null);
     const aborted = sources.find((source) => source.aborted);
     if (aborted !== undefined) this.abort(aborted.reason);

@@ -24,7 +24,7 @@ export type OptionRules<T> = { readonly [Name in keyof T]-?: ValueRule };
 export const is = {
   /** Accepts every value. Use it for an option that is validated later, by the code that reads it. */
   anything: rule("anything", () => true),
-  /** A boolean option that accepts most truthy and falsy values. Convert the value with `isOn`. */
+  /** A boolean option that accepts anything but a function or a promise. Convert the value with `isOn`. */
   flag: rule("true or false", (value) => typeof value !== "function" && !(value instanceof Promise)),
   /**
    * A stricter `flag` that accepts only explicit spellings of true, for options that are harmful if enabled by mistake.
@@ -168,7 +168,7 @@ export function orNone({ expected, accepts }: ValueRule): ValueRule {
   return rule(expected, (value) => value === false || value === "" || accepts(value));
 }
 
-/** Converts a flag to a boolean by truthiness, except that the strings "0", "false", "no" and "off" are false. */
+/** Converts a flag to a boolean by truthiness, except that the strings "", "0", "false", "no" and "off" are false. */
 export function isOn(flag: unknown): boolean {
   return typeof flag === "string" ? !/^(|0|false|no|off)$/i.test(flag) : Boolean(flag);
 }

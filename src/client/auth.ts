@@ -199,6 +199,7 @@ export class AuthCalls {
   async role(role: string, options: Cancellable = {}): Promise<readonly Permission[]> {
     const call = callOf("role", "read", options, { role });
     const { perm } = await this.#connection.unary(Auth.method.roleGet, { role }, call);
+    // A type that is not in the enum is reported as "read", the enum's default.
     return perm.map(({ permType, key, rangeEnd }) => ({ type: TYPES[permType] ?? "read", key, rangeEnd }));
   }
 
@@ -236,10 +237,12 @@ export class AuthCalls {
 }
 
 /**
- * Merges the arguments of `addUser` into one options object. An empty string means "no password", because that is what
- * `password && { password }` evaluates to.
+ * Merges the arguments of `addUser` into one options object. `given` is either the options, or a password that is
+ * followed by the options `more`. An empty string means "no password", because `password && { password }` evaluates to
+ * it if the password is empty.
  */
 function userOptionsOf(given: string | NewUserOptions | undefined, more: Cancellable): NewUserOptions {
+  // A Buffer is a password, for example from `readFile`. Any other object holds the options.
   if (isObject(given) && !Buffer.isBuffer(given)) return given;
   return { ...more, password: (given as string | undefined) || undefined };
 }

@@ -229,6 +229,7 @@ export class Client implements AsyncDisposable {
    */
   async update(key: Bytes, change: Change, options: UpdateOptions = {}): Promise<KeyValue | undefined> {
     checkValue("client.update", "the change", change, is.callback);
+    // `ttlOf` validates `ttlSeconds`.
     checkLeniently("client.update", options, { ttlSeconds: is.anything, signal: is.signal });
     const ttlSeconds = ttlOf("client.update", { ttlSeconds: options.ttlSeconds });
     const { signal } = options;
@@ -359,6 +360,7 @@ export class Client implements AsyncDisposable {
    * ```
    */
   watch(key: Bytes, options: WatchOptions = {}, ...surplus: readonly never[]): Watcher {
+    // `surplus` exists only to detect JavaScript callers that pass a listener, as in `watch(key, options, listener)`.
     if ([options, ...surplus].some(is.callback.accepts)) {
       throw new TypeError("client.watch takes no callback; write: for await (const { events } of client.watch(key))");
     }
@@ -489,8 +491,9 @@ export class Client implements AsyncDisposable {
   lock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T>;
   async lock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.lock", name, rest);
-    const lock = Lock.acquire(this.connection, { name, lease: this.#contenderLease(options), signal: options.signal });
-    return action === undefined ? lock : whileHeld(await lock, action);
+    const lease = this.#contenderLease(options);
+    const acquiring = Lock.acquire(this.connection, { name, lease, signal: options.signal });
+    return action === undefined ? acquiring : whileHeld(await acquiring, action);
   }
 
   /**
@@ -654,6 +657,7 @@ export class Client implements AsyncDisposable {
 
   /** Prepares the lease for a lock or a campaign. It is granted later, when the caller joins the wait queue. */
   #contenderLease(options: LockOptions): KeptLease {
+    // The TTL is validated and rounded in the same way as for `client.lease`.
     const { ttlSeconds } = grantOptionsOf("client.lease", options.ttlSeconds ?? LOCK_TTL_SECONDS, {});
     warnOfMilliseconds(ttlSeconds);
     return new KeptLease(this.connection, { id: this.connection.lockLeaseId?.() ?? randomLeaseId(), ttlSeconds });

@@ -69,6 +69,7 @@ export class ConcurrencyLimiter {
     // A slot may have been assigned just as the wait was cancelled or timed out. Return it anyway, or it would leak.
     const wasAdmitted = waiter.admit === undefined;
     if (wasAdmitted) return await admitted;
+    // Give up. The waiter stays in the heap until `#admitNext` discards it.
     waiter.admit = undefined;
     return undefined;
   }
@@ -90,7 +91,7 @@ export class ConcurrencyLimiter {
   #admitNext(): void {
     for (let waiter = this.#waiters.pop(); waiter !== undefined; waiter = this.#waiters.pop()) {
       const { admit } = waiter;
-      if (admit === undefined) continue;
+      if (admit === undefined) continue; // this waiter has given up
       waiter.admit = undefined;
       admit(this.#occupy());
       return;

@@ -36,12 +36,14 @@ export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?:
   if (scheme !== undefined && !/^https?$/i.test(scheme)) {
     throw new EndpointError(`endpoint "${text}": allowed: http:// and https://, not ${scheme}://`);
   }
+  // If the text does not match, `host` is undefined.
   const [, host, digits] = HOST_AND_PORT.exec(rest) ?? [];
   const port = Number(digits);
   if (host === undefined || port < 1 || port > 65_535) {
     throw new EndpointError(`endpoint "${text}": allowed: host:port, http://host:port or https://host:port`);
   }
-  return { text, isSecure, host: host.replaceAll(/[[\]]/g, ""), port, authority: `${host}:${port}` };
+  const hostWithoutBrackets = host.replaceAll(/[[\]]/g, "");
+  return { text, isSecure, host: hostWithoutBrackets, port, authority: `${host}:${port}` };
 }
 
 /** @internal Returns the "host:port" part of an endpoint. Throws EndpointError if the endpoint is invalid. */

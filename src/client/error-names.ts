@@ -68,7 +68,7 @@ const ETCD_ERRORS = {
 /** Errors that are recognized by the start of their message, as pairs of name and prefix. */
 const PREFIXES = [
   ["applied", WAS_APPLIED],
-  ["not-capable", "etcdserver: not capable: "],
+  ["not-capable", "etcdserver: not capable: "], // the error from ETCD_ERRORS, followed by a reason
   ["unsupported-by-members", UNSUPPORTED_BY_MEMBERS],
   ["not-a-counter", NOT_A_COUNTER],
   ["counter-overflow", COUNTER_OVERFLOW],

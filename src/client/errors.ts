@@ -115,6 +115,7 @@ export function isOutage(error: unknown): boolean {
 
 /** Converts a failure to an RpcError. Codes that etcd never uses become "unknown". */
 export function rpcErrorOf(failure: CallFailure | { readonly code: number; readonly details: string }): RpcError {
+  // Only unsent and lost calls have a `reason`. All other failures have a gRPC status.
   if ("reason" in failure) return new RpcError("unavailable", failure.reason);
   const message = "explanation" in failure ? `${failure.details}: ${failure.explanation}` : failure.details;
   return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", message);

@@ -48,6 +48,7 @@ export function ttlOf(method: string, options: ClientPutOptions): number | undef
   return Math.ceil(Number(ttlSeconds));
 }
 
+/** Warns that the TTL is ignored, and returns undefined, which is the result of `ttlOf` for "no TTL". */
 function ignoreTtl(method: string, when: string, advice: string): undefined {
   warnOnce(`${method}: ttlSeconds is ignored ${when}`, () => `; ${advice}`);
 }
@@ -118,6 +119,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   try {
     return await write.send();
   } catch (error) {
+    // A cluster that ignores the TTL reports a missing lease. Resend only if the write was certainly not applied.
     const canFallBack = isLeaseMissing(error) && !(error instanceof IndeterminateError);
     if (!canFallBack) throw error;
   }

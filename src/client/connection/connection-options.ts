@@ -47,6 +47,7 @@ export interface ClientOptions extends Omit<ConnectionOptions, "endpoints"> {
   readonly endpoints: string | readonly string[];
 }
 
+/** The name of the caller in error messages and warnings. */
 const METHOD = "new Client";
 
 const CLIENT_OPTIONS: OptionRules<ClientOptions> = {

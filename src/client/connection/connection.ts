@@ -139,6 +139,7 @@ export class Connection {
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
+  /** Each function encodes a request that `close` sends (see `atClose`). */
   readonly #cleanups = new Set<() => CleanupRequest>();
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
@@ -147,9 +148,9 @@ export class Connection {
    * TlsOptionsError for unusable certificates.
    */
   constructor(given: ClientOptions | ClientOptions["endpoints"]) {
-    const own = connectionOptionsOf(given);
-    const options = redirected(own);
-    const isRedirected = options !== own;
+    const requested = connectionOptionsOf(given);
+    const options = redirected(requested);
+    const isRedirected = options !== requested;
     this.simulatedIn = isRedirected ? environment : undefined;
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
@@ -251,6 +252,8 @@ export class Connection {
     message: Uint8Array,
     options: RequestOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
+    // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
+    // may have been applied, if there was one.
     const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
       sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }), earlier);
     try {
@@ -311,7 +314,7 @@ export class Connection {
 
   async #fetchVersion(link: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
-    const token = this.token();
+    const token = this.token(); // the token that `metadata` will contain
     const metadata = await this.#signIn?.metadata({});
     const request = this.#requestOf(pathOf(status), new Uint8Array(0), {
       kind: "read",
@@ -327,7 +330,7 @@ export class Connection {
     // case, send the request on another connection, provided that it leads to the same address.
     const askOther = (other: MemberLink) => (isSameTarget(other, link) ? ask(other) : undefined);
     const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
-    if (outcome === undefined) return undefined;
+    if (outcome === undefined) return undefined; // the other connection leads to a different address
     if (types.isUint8Array(outcome)) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
     // This discards the token if the member rejected it.
@@ -346,6 +349,7 @@ export class Connection {
     { owesAnswer = false, bypass = false, ...options }: StreamOptions,
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: MemberLink }> {
     const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
+    // Opening a stream sends only headers, so it has no message and counts as a read.
     const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
     const codec = {
       encode: (message: MessageShape<I>) => toBinary(method.input, message),
@@ -427,6 +431,7 @@ function pathOf(method: { readonly name: string; readonly parent: { readonly typ
 function labelWithCall(error: RpcError, call: string): RpcError {
   if (error.call === undefined) return Object.assign(error, { call });
   const copy = Object.assign(new RpcError(error.code, error.message), error, { call });
+  // Preserve the subclass, such as UnreachableError.
   return Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
 }
 

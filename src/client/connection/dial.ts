@@ -79,6 +79,7 @@ function handshake(endpoint: Endpoint, address: string, options: DialOptions): P
       resolve(channel);
     },
     failed: (error) => {
+      // After the handshake, the promise has resolved, so report the failure to the owner of the connection.
       if (isReady) return options.failed(channel);
       signal.removeEventListener("abort", abort);
       reject(new Error(explain(error), { cause: error }));

@@ -5,11 +5,11 @@ import { performance } from "../real-time.ts";
  * The initial and maximum delay before a rejected feature is tried again. The delay doubles with each rejection.
  * Support can appear later, because the cluster may have just started or may be in the middle of an upgrade.
  */
-const RETRY_MS = { first: 1000, last: 60_000 };
+const RETRY_MS = { initial: 1000, max: 60_000 };
 
 export class FeatureSupport {
   #retryAtMs = Number.NEGATIVE_INFINITY;
-  #retryMs = RETRY_MS.first;
+  #retryMs = RETRY_MS.initial;
 
   /** Whether the next request should use the feature. */
   get isLikely(): boolean {
@@ -20,6 +20,6 @@ export class FeatureSupport {
   refused(): void {
     if (!this.isLikely) return;
     this.#retryAtMs = performance.now() + this.#retryMs;
-    this.#retryMs = Math.min(RETRY_MS.last, 2 * this.#retryMs);
+    this.#retryMs = Math.min(RETRY_MS.max, 2 * this.#retryMs);
   }
 }

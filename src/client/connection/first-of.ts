@@ -19,6 +19,7 @@ export function firstOf<T extends Destroyable>(
   { delayMs, signal }: { readonly delayMs: number; readonly signal: AbortSignal },
 ): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
+  // Aborted as soon as the outcome is decided, which cancels the remaining attempts.
   const race = new LinkedAbort([signal]);
   const errors: unknown[] = [];
   let started = 0;

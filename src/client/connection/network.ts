@@ -38,6 +38,7 @@ export function tcpNetwork(tls: TlsConnector | undefined): Network {
     addressesOf: ({ host }, signal) => RESOLVER.addressesOf(host, signal),
     connect: (endpoint, address) => {
       const stream = openSocket(endpoint, address, tls);
+      // `isSecure` means that TLS is requested, and `isEncrypted` that the TLS handshake has completed.
       const attempt = { isSecure: endpoint.isSecure, isEncrypted: false, hasCertificate: tls?.hasCertificate === true };
       stream.once("secureConnect", () => {
         attempt.isEncrypted = true;

@@ -146,6 +146,7 @@ export class PickFirst {
    */
   async #shareConnections(): Promise<void> {
     this.#queue.admit(this.link?.channel.freeStreams ?? 0);
+    // Sleep until the pause is over or the client is closed.
     await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
   }
 
@@ -163,12 +164,14 @@ export class PickFirst {
         failed: (channel) => this.#failed(channel),
       });
       if (link.channel.canOpen && !this.#end.signal.aborted) return link;
+      // The server allows no streams, or the client was closed meanwhile. Calls on a closed client ignore this error.
       link.destroy();
       this.#demote(link);
       return new UnreachableError([{ endpoint: link.endpoint.text, reason: NO_STREAMS, obstacle: "other" }]);
     } catch (error) {
+      // `dial` reports errors in the order of `endpoints`. An endpoint that ran out of time has no error.
       const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-      return new UnreachableError(endpoints.map(({ text }, at) => unreached(text, errors[at])));
+      return new UnreachableError(endpoints.map(({ text }, index) => unreached(text, errors[index])));
     } finally {
       cancelTimer();
       end[Symbol.dispose]();
@@ -190,6 +193,7 @@ export class PickFirst {
    */
   #failed(channel: Channel): void {
     const link = this.#links.find((one) => one.channel === channel);
+    // `link` is undefined if the connection is not in use. Then nothing matches, and nothing is dropped.
     if (link !== undefined && channel.isSilent) this.#dropAllToSameTarget(link);
     else this.#drop((one) => one === link);
   }

@@ -53,8 +53,8 @@ export interface Request {
   readonly closed: AbortSignal;
 }
 
-/** The retry backoff. The first retry is immediate. The delay then starts at `first`, and doubles up to `last`. */
-const PAUSE_MS = { first: 20, last: 500 };
+/** The retry backoff. The first retry is immediate. The delay then starts at `initial`, and doubles up to `max`. */
+const PAUSE_MS = { initial: 20, max: 500 };
 /** The number of failed attempts at which the backoff starts. */
 const BACKOFF_FROM_TRIES = 2;
 /** The minimum timeout of one attempt, unless the call has less time left. */
@@ -66,6 +66,7 @@ const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context dead
 const QUEUE_TIMEOUT =
   "the call timed out in the client's queue and was not sent; make fewer calls at once, or raise requestTimeoutMs";
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
+/** The outcome of an attempt that the caller's signal aborted. */
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
 /**
@@ -142,10 +143,12 @@ function shouldSwitchMember(
   failure: CallFailure,
   times: { readonly sentMs: number; readonly endedMs: number },
 ): boolean {
+  // Only `attempt` returns these two objects, so a timeout that the server reports is not identical to TIMED_OUT.
   const wasAbandoned = failure === TIMED_OUT || failure === CANCELLED;
   if (!wasAbandoned) return leavesMember(failure);
   // `add` returns true if successive calls have together waited too long without a response.
   if (channel.unanswered.add(times)) return true;
+  // A single long wait is enough if it ended in a timeout, rather than in a cancellation.
   return failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX;
 }
 
@@ -188,7 +191,7 @@ async function waitForLink(
   const beganMs = performance.now();
   const dialTimeoutMs = request.dialDeadlineMs - beganMs;
   // The dial timeout is for a cluster that can't be reached, not for one that is busy.
-  let timeMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
+  let giveUpAtMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
   let failedSearches = 0;
   while (linkFor(members, request) === undefined) {
@@ -196,31 +199,32 @@ async function waitForLink(
     let failure: UnreachableError | undefined;
     if (link === undefined) {
       const queued = members.enqueue({ isUrgent });
-      failure = await within(queued.admitted, { timeMs, signals });
+      failure = await within(queued.admitted, { timeMs: giveUpAtMs, signals });
       queued.leave();
     } else {
       // A stream is free, but a ping must first confirm that the connection is alive.
       const pinged = link.channel.prove().then(() => undefined);
-      await within(pinged, { timeMs, signals });
+      await within(pinged, { timeMs: giveUpAtMs, signals });
     }
     throwIfCancelled(request, indeterminate);
     // Remember the error, because the next search may not finish before the timeout.
     unreachable = failure ?? unreachable;
     const nowMs = performance.now();
-    const hasStalled = nowMs - timeMs > STALL_MS;
-    if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
-    else if (hasStalled) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
-    if (nowMs >= timeMs) {
+    const hasStalled = nowMs - giveUpAtMs > STALL_MS;
+    if (members.wasReachedSince(beganMs)) giveUpAtMs = deadlineMs;
+    else if (hasStalled) giveUpAtMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
+    if (nowMs >= giveUpAtMs) {
       const earlierError = indeterminate ?? refusal;
       if (earlierError !== undefined) throw earlierError;
       const wasMemberBusy = link === undefined && members.isConnected;
+      // The wait was for a ping, and a connection has become usable only now that the time is up.
       const wasPingLate = link !== undefined && linkFor(members, request) !== undefined;
       if (wasMemberBusy || wasPingLate) throw new RpcError("unavailable", QUEUE_TIMEOUT);
       throw unreachable ?? members.dialTimeoutError();
     }
     if (failure !== undefined) {
-      // End the backoff at `timeMs`. Sleeping past it would be mistaken for an event-loop stall above.
-      await pause(BACKOFF_FROM_TRIES + failedSearches, { ...request, deadlineMs: timeMs });
+      // End the backoff at `giveUpAtMs`. Sleeping past it would be mistaken for an event-loop stall above.
+      await pause(BACKOFF_FROM_TRIES + failedSearches, { ...request, deadlineMs: giveUpAtMs });
       failedSearches++;
     }
     throwIfCancelled(request, indeterminate);
@@ -250,7 +254,7 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
     const startTimer = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
       const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
-      if (waitMs > TIMER_MS_MAX) return undefined;
+      if (waitMs > TIMER_MS_MAX) return undefined; // too long for a timer, so wait indefinitely
       return startResponseTimer(waitMs, () => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
@@ -280,6 +284,7 @@ function cancellation({ closed, signal }: Request): RpcError | undefined {
   return signal?.aborted === true ? new RpcError("cancelled", "the program gave up waiting for the answer") : undefined;
 }
 
+/** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */
 async function pause(tries: number, { signal, closed, deadlineMs }: Request): Promise<void> {
   if (tries < BACKOFF_FROM_TRIES) return;
   const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
@@ -288,5 +293,5 @@ async function pause(tries: number, { signal, closed, deadlineMs }: Request): Pr
 
 function pauseMs(tries: number): number {
   if (tries < BACKOFF_FROM_TRIES) return 0;
-  return Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - BACKOFF_FROM_TRIES));
+  return Math.min(PAUSE_MS.max, PAUSE_MS.initial * 2 ** (tries - BACKOFF_FROM_TRIES));
 }

@@ -54,6 +54,7 @@ export class SignIn {
       if (!this.refuses(error, token)) throw error;
       // If a rejection follows an attempt with an unknown outcome, that attempt's error is the rejection's `cause`.
       const earlier = error instanceof RpcError && error.cause instanceof IndeterminateError ? error.cause : undefined;
+      // If the new sign-in fails, `earlier` takes precedence: the caller must learn that the write may be applied.
       const metadata = await this.metadata(context).catch((failure: unknown) => Promise.reject(earlier ?? failure));
       return call(metadata, earlier);
     }
@@ -106,6 +107,7 @@ export class SignIn {
   }
 }
 
+/** Waits for the token, and adds it to the metadata. Adds nothing if authentication is disabled or `signal` aborts. */
 async function addToken({ metadata, signal }: CallContext, pending: Token): Promise<Metadata> {
   const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
   return token === undefined ? metadata : { ...metadata, token };

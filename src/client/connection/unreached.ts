@@ -18,7 +18,8 @@ export function unreached(endpoint: string, error?: unknown): Unreached {
 
 function obstacleOf(error: Error): Obstacle {
   if (error.message === NOT_HTTP2) return "not-http2";
-  // A socket error is wrapped as the `cause`, whereas a DNS error arrives unwrapped.
+  // A socket error is wrapped as the `cause`, whereas a DNS error arrives unwrapped. `Object()` makes it safe to
+  // read the fields of Node's system errors from a cause of any type.
   const { code, address = "" } = Object(error.cause ?? error);
   const obstacle = OBSTACLE_BY_CODE.get(code) ?? "other";
   const isLoopback = /^(127\.|::1$)/.test(address);

@@ -102,7 +102,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
 
   headers(fields: readonly HeaderField[]): void {
     this.#status.read(fields);
-    if (this.#hasHeaders) return;
+    if (this.#hasHeaders) return; // the second header block holds the trailers
     this.#hasHeaders = true;
     this.emit("metadata", new Map(fields.map(({ name, value }) => [name, value])));
   }
@@ -154,7 +154,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
       this.#failures.add(() => this.#failed(new StreamError(code, details)));
     }
     this.emit("status", { code, details });
-    if (code === OK) this.end();
+    if (code === OK) this.end(); // `push(null)` above ended only the readable side
   }
 
   /** Emits the error, and then ends the stream. In the other order, the end would look like success. */

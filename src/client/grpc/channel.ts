@@ -69,7 +69,7 @@ export class Channel {
   readonly #streams = new TransientMap<number, OpenStream>();
   /** The number of open streams whose kind is "call" or "movable call". */
   #calls = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #livenessTimer: NodeJS.Timeout | undefined;
   /** When the next liveness check is due, or Infinity if none is scheduled. */
   #nextCheckMs = Number.POSITIVE_INFINITY;
   #isWriteScheduled = false;
@@ -224,7 +224,7 @@ export class Channel {
   /** Closes the connection. Calls in flight end as lost. */
   destroy(): void {
     this.#state = "failed";
-    clearTimeout(this.#timer);
+    clearTimeout(this.#livenessTimer);
     this.#endProof();
     this.#socket.destroy();
   }
@@ -234,7 +234,7 @@ export class Channel {
    * otherwise apply.
    */
   #flushAndClose(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#livenessTimer);
     this.#write();
     this.#socket.end(() => this.#socket.destroy());
     this.#destroyAfterTimeout();
@@ -242,8 +242,8 @@ export class Channel {
 
   #destroyAfterTimeout(): void {
     if (this.#socket.destroyed) return;
-    const late = setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS);
-    this.#socket.once("close", () => clearTimeout(late));
+    const closeTimer = setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS);
+    this.#socket.once("close", () => clearTimeout(closeTimer));
   }
 
   #open(headers: Uint8Array, listener: ResponseListener, kind: StreamKind): ClientStream {
@@ -263,11 +263,13 @@ export class Channel {
     assert(closed !== undefined, "a stream is closed once");
     if (closed.kind !== "stream") {
       this.#calls--;
+      // A complete response proves that the connection was alive when the call was sent.
       if (stream.remoteEnded) this.#aliveAt = closed.openedAt;
     }
     if (this.canOpen) this.onFreeStream?.();
     if (this.#streams.size > 0) return;
     if (this.#proof === undefined) this.#socket.unref?.();
+    // The last stream has ended, so `retire` now closes a connection that accepts no new calls.
     if (!this.isUsable) this.retire();
   }
 
@@ -289,6 +291,7 @@ export class Channel {
       this.#endProof();
     }
     if (!this.#connection.isClosed) return;
+    // Every HTTP/2 server starts with a SETTINGS frame. If none has arrived, the server speaks another protocol.
     const { hasSettings } = this.#connection;
     this.#fail(new Error(hasSettings ? "the server ended the connection" : NOT_HTTP2));
     this.#flushAndClose();
@@ -328,12 +331,12 @@ export class Channel {
   }
 
   #scheduleLivenessCheck(ms: number): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#livenessTimer);
     this.#nextCheckMs = performance.now() + ms;
-    if (ms > TIMER_MS_MAX) return;
+    if (ms > TIMER_MS_MAX) return; // Infinity, or too far away for a timer
     // After an event-loop stall, the response may already be in the socket. `setImmediate` lets Node poll for I/O
     // first.
-    this.#timer = setTimeout(() => setImmediate(() => this.#checkLiveness()), ms).unref();
+    this.#livenessTimer = setTimeout(() => setImmediate(() => this.#checkLiveness()), ms).unref();
   }
 
   #checkLiveness(): void {
@@ -363,9 +366,10 @@ export class Channel {
     if (this.#state === "failed") return;
     const wasOpen = this.#state === "open";
     this.#state = "failed";
-    clearTimeout(this.#timer);
+    clearTimeout(this.#livenessTimer);
     this.#endProof();
     if (wasOpen) this.#options.failed(error);
+    // Fail everything that can be retried elsewhere. A plain call waits for as long as its response may still arrive.
     for (const { stream, kind } of this.#streams.values()) if (kind !== "call") stream.abandon();
   }
 }

@@ -68,10 +68,10 @@ export class Liveness {
   /** When the last bytes arrived, or a more urgent response became outstanding. */
   #quietSinceMs: number;
   /** When the server became overdue and was pinged. It is reset to undefined when any data arrives. */
-  #suspectedMs: number | undefined;
+  #suspectedAtMs: number | undefined;
   #isPingPending = false;
   /** When the last ping was sent or acknowledged, unless an answer has arrived since. */
-  #pingedMs: number | undefined;
+  #pingedAtMs: number | undefined;
   /** The state of the one early ping allowed between two answers. It becomes "due" when a request follows a ping. */
   #earlyPing: "unused" | "due" | "used" = "unused";
 
@@ -82,18 +82,18 @@ export class Liveness {
 
   /** Whether the server is overdue, and has sent nothing since it was pinged. */
   get isSuspected(): boolean {
-    return this.#suspectedMs !== undefined;
+    return this.#suspectedAtMs !== undefined;
   }
 
   /** Records that a request was sent. Returns the delay in milliseconds until `judge` must be called. */
   began(nowMs: number, owed: Owed = "answers"): number {
-    if (this.#pingedMs !== undefined && this.#earlyPing === "unused") this.#earlyPing = "due";
+    if (this.#pingedAtMs !== undefined && this.#earlyPing === "unused") this.#earlyPing = "due";
     if (URGENCY[owed] > URGENCY[this.#outstanding]) {
       this.#outstanding = owed;
       this.#quietSinceMs = nowMs;
-      this.#suspectedMs = undefined;
+      this.#suspectedAtMs = undefined;
     }
-    return Math.max(0, this.#overdueMs() - nowMs);
+    return Math.max(0, this.#overdueAtMs() - nowMs);
   }
 
   /**
@@ -106,14 +106,14 @@ export class Liveness {
   ): void {
     this.#outstanding = "nothing";
     this.#quietSinceMs = nowMs;
-    this.#suspectedMs = undefined;
+    this.#suspectedAtMs = undefined;
     const isPingAcknowledged = this.#isPingPending && !isPingPending;
     if (isAnswer) {
-      this.#pingedMs = undefined;
+      this.#pingedAtMs = undefined;
       this.#earlyPing = "unused";
-    } else if (isPingAcknowledged && this.#pingedMs !== undefined) {
+    } else if (isPingAcknowledged && this.#pingedAtMs !== undefined) {
       // Measure the ping interval from the acknowledgement, because the server may have read the ping late.
-      this.#pingedMs = nowMs;
+      this.#pingedAtMs = nowMs;
     }
     this.#isPingPending = isPingPending;
   }
@@ -123,49 +123,51 @@ export class Liveness {
    * urgent response that an open stream is waiting for.
    */
   takePing(nowMs: number, open: Owed): boolean {
-    if (nowMs < this.#nextPingMs(open)) return false;
+    if (nowMs < this.#nextPingAtMs(open)) return false;
     if (this.#earlyPing === "due") {
       // If a regular ping is allowed by now, the early ping remains available.
-      const isEarly = nowMs < this.#regularPingMs(open);
+      const isEarly = nowMs < this.#regularPingAtMs(open);
       this.#earlyPing = isEarly ? "used" : "unused";
     }
-    this.#pingedMs = nowMs;
+    this.#pingedAtMs = nowMs;
     this.#isPingPending = true;
     return true;
   }
 
   /** Decides whether to wait, to ping, or to declare the server silent. `open` is as for `takePing`. */
   judge(nowMs: number, open: Owed): LivenessVerdict {
+    // Any data from the server clears `#outstanding`, even if other streams are still waiting. Restore it for them.
     if (URGENCY[open] > URGENCY[this.#outstanding]) this.#outstanding = open;
     if (this.#outstanding === "nothing") return AT_REST;
     const { silentAfterMs } = this.#options;
-    if (this.#suspectedMs !== undefined) {
+    if (this.#suspectedAtMs !== undefined) {
       const timeoutMs = this.#outstanding === "answers" ? silentAfterMs : silentAfterMs * WATCH_TIMEOUT_FACTOR;
-      const leftMs = this.#suspectedMs + timeoutMs - nowMs;
+      const leftMs = this.#suspectedAtMs + timeoutMs - nowMs;
       return leftMs <= 0 ? { verdict: "silent", againMs: 0 } : { verdict: "fine", againMs: leftMs };
     }
     const needsPing = !this.#isPingPending;
-    const pingAllowedAtMs = needsPing ? this.#nextPingMs(open) : 0;
-    const leftMs = Math.max(this.#overdueMs(), pingAllowedAtMs) - nowMs;
+    const pingAllowedAtMs = needsPing ? this.#nextPingAtMs(open) : 0;
+    const leftMs = Math.max(this.#overdueAtMs(), pingAllowedAtMs) - nowMs;
     if (leftMs > 0) return { verdict: "fine", againMs: leftMs };
-    this.#suspectedMs = nowMs;
+    this.#suspectedAtMs = nowMs;
     if (needsPing && this.takePing(nowMs, open)) return { verdict: "ping", againMs: silentAfterMs };
+    // An earlier ping is still unacknowledged, so wait for that one.
     return { verdict: "fine", againMs: silentAfterMs };
   }
 
   /** Returns the time at which a server that stays quiet should be pinged. */
-  #overdueMs(): number {
+  #overdueAtMs(): number {
     return this.#quietSinceMs + (this.#outstanding === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
   }
 
   /** Returns the earliest time for the next ping, early or regular. 0 means immediately. */
-  #nextPingMs(open: Owed): number {
-    return this.#earlyPing === "due" ? 0 : this.#regularPingMs(open);
+  #nextPingAtMs(open: Owed): number {
+    return this.#earlyPing === "due" ? 0 : this.#regularPingAtMs(open);
   }
 
   /** Returns the earliest time for a ping that obeys etcd's rule. 0 means immediately, and Infinity never. */
-  #regularPingMs(open: Owed): number {
-    if (this.#pingedMs === undefined) return 0;
-    return open === "nothing" ? Number.POSITIVE_INFINITY : this.#pingedMs + PING_PAUSE_MS;
+  #regularPingAtMs(open: Owed): number {
+    if (this.#pingedAtMs === undefined) return 0;
+    return open === "nothing" ? Number.POSITIVE_INFINITY : this.#pingedAtMs + PING_PAUSE_MS;
   }
 }

@@ -13,6 +13,7 @@ export type CallFailure =
   /** The request may have been applied. */
   | { readonly type: "lost"; readonly reason: string };
 
+// gRPC status codes.
 const OK = 0;
 const UNKNOWN = 2;
 const PERMISSION_DENIED = 7;
@@ -66,6 +67,7 @@ export class StatusReader {
       const status = { type: "status", code: this.#code, details: this.#details } as const;
       return this.#explanation === undefined ? status : { ...status, explanation: this.#explanation };
     }
+    // No gRPC status has arrived, so derive the failure from the end of the stream or from the HTTP status.
     if (end.type === "refused") return { type: "unsent", reason: "the server refused the stream" };
     if (end.type === "reset") return { type: "lost", reason: `the server reset the stream (HTTP/2 error ${end.code})` };
     if (end.type === "lost") return { type: "lost", reason: "the connection was lost" };

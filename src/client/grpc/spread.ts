@@ -23,7 +23,7 @@ export class SpreadQueue {
   }
 
   #scheduleBatch(): void {
-    const batch = this.#batches.shift() ?? [];
+    const batch = this.#batches.shift() ?? []; // never undefined: this method is scheduled once per batch
     if (this.#batches.length > 0) setImmediate(() => this.#scheduleBatch());
     // Each callback gets its own immediate, so that an exception does not prevent the others from running.
     for (const callback of batch) setImmediate(callback);

@@ -52,6 +52,7 @@ export class UnaryCall implements ResponseListener {
     else this.#finished({ type: "lost", reason: `the answer is ${this.#isUnreadable ? "compressed" : "empty"}` });
   }
 
+  /** Does nothing, because a unary call has no more data to send when its output has drained. */
   drained(): void {}
 }
 

@@ -29,6 +29,7 @@ export const decodePutResponse = decoder<PutResult>((reader) => {
     else if (field === 1010) grantedTtlSeconds = reader.number();
     else reader.skip();
   }
+  // 0 means that the response did not include the field, so the result omits it too.
   return grantedTtlSeconds === 0 ? { header, prevKv } : { header, prevKv, grantedTtlSeconds };
 });
 
@@ -135,7 +136,8 @@ function readHeader(bytes: Uint8Array): Header {
     if (field === 1) header.clusterId = BigInt.asUintN(64, reader.int64());
     else if (field === 2) {
       header.memberId = BigInt.asUintN(64, reader.int64());
-      // Cache the bytes up to here only if they don't include the revision.
+      // Protobuf allows fields in any order. Cache the bytes up to here only if the revision, which changes with every
+      // write, has not been read yet.
       if (header.revision === 0) cachedIds = { bytes: bytes.slice(0, reader.position), ...header };
     } else if (field === 3) header.revision = reader.number();
     else if (field === 4) header.raftTerm = reader.number();

@@ -15,7 +15,7 @@ import type {
   TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 
-/** An upper bound on the size of a message's numeric fields: at most twelve varints of eleven bytes, including tags. */
+/** A generous upper bound on everything in a message except its byte strings: tags, lengths and numeric fields. */
 const NUMBERS_BYTES_MAX = 160;
 
 /** Returns a writer that is large enough for the given byte strings and all numeric fields. */
@@ -108,7 +108,7 @@ function encodeOperation({ request }: MessageInitShape<typeof RequestOpSchema>):
     case "requestTxn":
       return nested(4, encodeTxnRequest(request.value));
     default:
-      return NO_BYTES;
+      return NO_BYTES; // an operation without a request is an empty message
   }
 }
 

@@ -19,7 +19,7 @@ export interface Header {
   readonly raftTerm: number;
 }
 
-type Counter = "createRevision" | "modRevision" | "version";
+type NumericField = "createRevision" | "modRevision" | "version";
 
 /** A key and its value at some revision. */
 export class KeyValue {
@@ -35,7 +35,7 @@ export class KeyValue {
   readonly lease: bigint;
 
   /** Copies the fields of another KeyValue or of a protobuf KeyValue message. */
-  constructor(fields: Pick<KeyValue, "key" | "value" | "lease"> & Record<Counter, number | bigint>) {
+  constructor(fields: Pick<KeyValue, "key" | "value" | "lease"> & Record<NumericField, number | bigint>) {
     this.key = fields.key;
     this.value = fields.value;
     this.createRevision = Number(fields.createRevision);

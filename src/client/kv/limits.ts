@@ -40,17 +40,18 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
 /** Appends a hint to `error.advice` and to the stack trace. `message` is unchanged, because applications compare it. */
 export function withAdvice(error: RpcError, addition: string): RpcError {
   const { message, advice, stack = "" } = error;
-  const shown = advice === undefined ? message : `${message}; ${advice}`;
+  const textInStack = advice === undefined ? message : `${message}; ${advice}`;
   error.advice = advice === undefined ? addition : `${advice}; ${addition}`;
   // With a function as the replacement, a "$" in the text has no special meaning.
-  error.stack = stack.replace(shown, () => `${shown}; ${addition}`);
+  error.stack = stack.replace(textInStack, () => `${textInStack}; ${addition}`);
   return error;
 }
 
-function nestedTooDeeply(levels: string): RpcError {
+/** Reports excessive nesting as etcd's "too many operations" error, because each level counts as an operation. */
+function nestedTooDeeply(depthText: string): RpcError {
   const remedy = "flatten it: each level counts towards the members' --max-txn-ops (default: 128)";
   const error = Object.assign(new RpcError("invalid-argument", etcdTextOf("too-many-operations")), { call: "Txn" });
-  return withAdvice(error, `op.txn is nested ${levels}; ${remedy}`);
+  return withAdvice(error, `op.txn is nested ${depthText}; ${remedy}`);
 }
 
 /**

@@ -81,6 +81,7 @@ export const GET_RULES: OptionRules<GetOptions> = {
   limit: orNone(is.integer),
   revision: orNone(is.integer),
   sortBy: orNone(is.oneOf("key", "version", "create", "mod", "value")),
+  // Also accepts "asc", "desc", "ascending" and "descending", in upper or lower case.
   order: orNone(rule('"ascend" or "descend"', (value) => /^(asc|desc)(end|ending)?$/i.test(String(value)))),
   serializable: is.flag,
   keysOnly: is.flag,
@@ -164,6 +165,7 @@ export function checkKeyOptions<T extends object>(method: string, options: T, ru
  */
 export function rejectTtlWithoutLease(method: string, options: PutOperationOptions): void {
   if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
+  // The type has no `ttlSeconds`, but callers may pass the options of `client.put`, which do.
   const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");
   if (!ttlSeconds || ttlSeconds === Number.POSITIVE_INFINITY) return;
   throw new TypeError(
