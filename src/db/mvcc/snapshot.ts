@@ -49,9 +49,9 @@ function* chunks(
   header.set(MAGIC);
   new DataView(header.buffer).setUint32(MAGIC.length, FORMAT_VERSION);
   let chunk: Chunk = { start: header, rows: [], length: HEADER_BYTES };
-  for (const [number, table] of TABLES.entries()) {
+  for (const [tableNumber, table] of TABLES.entries()) {
     for (const [key, value] of view.range(table, table === "key" ? { to: keysTo } : {})) {
-      chunk.rows.push({ table: number, key, value });
+      chunk.rows.push({ table: tableNumber, key, value });
       chunk.length += ROW_HEAD_BYTES + key.length + value.length;
       if (chunk.length < chunkBytes) continue;
       yield encodeChunk(chunk);

@@ -23,11 +23,12 @@ export function* sortInSteps<Element>(
   while (runs.length > 1) {
     const merged: (readonly Element[])[] = [];
     for (let at = 0; at < runs.length; at += 2) {
+      // If the number of runs is odd, the last one is merged with an empty run.
       merged.push(yield* merge(runs[at] ?? [], runs[at + 1] ?? [], { compare, budget }));
     }
     runs = merged;
   }
-  return runs[0] ?? [];
+  return runs[0] ?? []; // an empty input has no runs
 }
 
 function* merge<Element>(

@@ -34,7 +34,7 @@ export interface StoreState {
   compaction: CompactionScan | undefined;
   /** Hashes that are waiting for a scan to finish. */
   pendingHashes: PendingHash[];
-  /** Reads in progress. Compaction keeps the records that they need. */
+  /** Reads in progress. Compaction keeps the records that are needed to read at revision `at`. */
   readonly openReads: Set<{ readonly at: number }>;
   /** Whether a snapshot has replaced this store. The index and lessor are then empty, and the engine may be closed. */
   isReplaced: boolean;
@@ -90,7 +90,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const isTooLarge = (): boolean =>
     memoryBytesOf({ index: loader, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
   // A large commit writes some rows early. If it never completed, they must be deleted, and the log will replay them.
-  const ahead: Write[] = [];
+  const rollback: Write[] = [];
   // Use a view: the engine may be defragmented, and switch files, between two steps.
   const view = engine.view();
   try {
@@ -111,7 +111,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       const [rowKey, record] = row;
       const at = revisionOf(rowKey);
       if (at.main > committed) {
-        ahead.push({ table: "key", key: rowKey, value: undefined });
+        rollback.push({ table: "key", key: rowKey, value: undefined });
         if (budget.spend(costOf(row))) yield;
         continue;
       }
@@ -124,15 +124,15 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       else leaseOf.set(key, kv.lease);
       revision = at.main;
       if (isTooLarge()) return undefined;
-      if (loader.splitIfFull()) yield;
+      if (loader.splitIfFull()) yield; // splitting a partition of the index takes a whole step
       if (budget.spend(costOf(row))) yield;
     }
   } finally {
     view.close();
   }
   requireChecksum(buffer); // before the deletions, so that a corrupt store is left unchanged
-  for (let from = 0; from < ahead.length; from += COMMIT_ROWS) {
-    engine.commit(ahead.slice(from, from + COMMIT_ROWS));
+  for (let from = 0; from < rollback.length; from += COMMIT_ROWS) {
+    engine.commit(rollback.slice(from, from + COMMIT_ROWS));
     yield;
   }
   const index = yield* loader.building();
@@ -140,6 +140,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   lessor.keyLeases.noteTime(readNumber(buffer, "clusterTimeMs") ?? 0);
   yield* markingOrphans(lessor, budget);
 
+  // These rows are missing until the first compaction or commit, so the defaults are those of a new store.
   const scheduled = readNumber(buffer, "scheduledCompactRev") ?? -1;
   const finished = readNumber(buffer, "finishedCompactRev") ?? -1;
   const saved = readNumber(buffer, "revision") ?? 1;
@@ -203,12 +204,13 @@ export function* measuringState(engine: Engine): Steps<number> {
   try {
     for (const row of view.range("meta", {})) {
       buffer.restored("meta", row);
-      if (isBar(row)) bytes += BAR_BYTES;
+      if (isBar(row)) bytes += BAR_BYTES; // an entry in the denylist of lease ids
       if (budget.spend(1)) yield;
     }
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
       const [, record] = row;
+      // Only a key lease (granted by a put with a TTL) has a deadline.
       bytes += decodeLease(record).deadlineMs === undefined ? LEASE_BYTES : KEY_LEASE_BYTES;
       if (budget.spend(1)) yield;
     }

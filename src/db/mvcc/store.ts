@@ -106,6 +106,7 @@ export class Store {
   private isCommitting = false;
   /** Commits to the engine that may not be durable yet, oldest first. */
   private readonly unflushed: {
+    /** The value of `engine.commits` after this commit. */
     readonly commit: number;
     readonly appliedIndex: number;
     readonly appendedBytes: number;
@@ -242,6 +243,7 @@ export class Store {
   /** Reads a whole range in steps. */
   ranging(request: RangeRequest): Steps<StoreRangeResult | Refused> {
     this.operations.ranges++;
+    // `window` is the span of readable revisions, from `compactRevision` to `revision`.
     return executeRange(this.state, request, { window: this.state, budget: new StepBudget() });
   }
 
@@ -296,6 +298,7 @@ export class Store {
   }
 
   private end({ txn, responseRecords }: TxnRun, executed: CommandResult | Refused): Applied {
+    // `isCut` means that the response reached its size limit and may lack records. The command still takes effect.
     const result = responseRecords.isCut ? { ...executed, isCut: true as const } : executed;
     const events = txn.finish();
     this.isApplying = false;
@@ -333,10 +336,10 @@ export class Store {
 
   private grant({ id, ttlSeconds }: { readonly id: LeaseId; readonly ttlSeconds: number }): CommandResult | Refused {
     const { lessor, revision } = this.state;
-    if (id === 0n) return refuse("lease-not-found");
+    if (id === 0n) return refuse("lease-not-found"); // the id 0 is reserved for "no lease"
     if (ttlSeconds > TTL_SECONDS_MAX) return refuse("lease-ttl-too-large");
     if (lessor.lookup(id) !== undefined) return refuse("lease-exists");
-    lessor.grant({ id, ttlSeconds, remainingSeconds: 0 });
+    lessor.grant({ id, ttlSeconds, remainingSeconds: 0 }); // 0 means no checkpoint, so the full TTL remains
     return { type: "lease-grant", revision, id, ttlSeconds };
   }
 

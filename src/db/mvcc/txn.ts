@@ -26,9 +26,9 @@ import { fetch, newestKey, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
 /** The number of keys that a comparison visits between two checks of the step budget. */
-const COMPARED_MAX = 100;
+const COMPARE_BATCH_KEYS = 100;
 /** The number of keys that `visitsTooMany` visits between two checks of the step budget. */
-const VISITED_MAX = 1000;
+const COUNT_BATCH_KEYS = 1000;
 
 type Operation = Exclude<RequestOp, { type: "txn" }>;
 
@@ -79,6 +79,7 @@ export function* executeTxn(
   return { revision: run.txn.revision, succeeded: result.succeeded, responses: result.responses };
 }
 
+/** The state that is shared while the branches are chosen and the visited keys are counted. */
 interface Evaluation {
   readonly window: RevisionWindow;
   readonly budget: StepBudget;
@@ -112,14 +113,14 @@ function* holds(state: StoreState, compare: Compare, { window, budget, visits }:
   let next: KeyText | undefined = from;
   // Once `visits.max` is exceeded, the result no longer matters, because the transaction will be rejected.
   while (next !== undefined && holdsForAll && visits.compared <= visits.max) {
-    next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARED_MAX }, (version) => {
+    next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARE_BATCH_KEYS }, (version) => {
       if (!holdsForAll) return;
       visits.compared++;
       isEmpty = false;
       holdsForAll = matches(difference(state, compare, version), compare);
       if (!holdsForAll && !isSingleKey) end = `${version.key}\0`;
     });
-    if (budget.spend(isSingleKey ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
+    if (budget.spend(isSingleKey ? COST.visitKey : COMPARE_BATCH_KEYS * COST.readRecord)) yield;
   }
   visits.ranges.push({ from, to: end });
   // As in etcd, a missing key compares as zero, but every comparison of its value fails.
@@ -204,18 +205,20 @@ function* visitsTooMany(
   if ((visits.ranges.length + ops.length) * index.size <= visits.max) return false;
   const ranges = [...visits.ranges];
   for (const op of ops) if (op.type !== "put") ranges.push(keyInterval(op.request.key, op.request.rangeEnd));
-  const chunk = { at: window.compactRevision, keysMax: VISITED_MAX };
-  const progress = { isFinished: state.compaction === undefined };
-  let left = visits.max;
+  // Count the keys that survive the latest compaction, whether or not this member has finished it.
+  const chunk = { at: window.compactRevision, keysMax: COUNT_BATCH_KEYS };
+  const compaction = { isFinished: state.compaction === undefined };
+  let visitsLeft = visits.max;
   for (const { from, to } of ranges) {
-    for (let rest: KeyText | undefined = from; rest !== undefined && left >= 0; ) {
-      const { count, next } = index.countRetained({ from: rest, to }, chunk, progress);
-      left -= count;
+    for (let rest: KeyText | undefined = from; rest !== undefined && visitsLeft >= 0; ) {
+      const { count, next } = index.countRetained({ from: rest, to }, chunk, compaction);
+      visitsLeft -= count;
       rest = next;
-      if (budget.spend(next === undefined ? COST.readRecord : VISITED_MAX * COST.visitKey)) yield;
+      // A range's last batch may be short, so it is charged as one lookup instead of a full batch.
+      if (budget.spend(next === undefined ? COST.readRecord : COUNT_BATCH_KEYS * COST.visitKey)) yield;
     }
   }
-  return left < 0;
+  return visitsLeft < 0;
 }
 
 /**
@@ -278,6 +281,7 @@ function* execute(
       // A range changes nothing, so it is read only if a client waits for the response, and the response is not full.
       const window = { revision: txn.revision, compactRevision };
       const response = yield* executeRange(state, op.request, { window, budget, responseRecords });
+      // `check` has ruled out every error but one: a snapshot may replace the store during a read-only transaction.
       if (isRefused(response) && response.refused === "store-replaced") return response;
       responses.push({ type: op.type, response: requireAccepted(response) });
     }

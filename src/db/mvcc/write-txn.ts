@@ -88,6 +88,7 @@ export class WriteTxn {
       lessor.grantToPut(id, grantSeconds);
     } else if (wantsKeyLease && lessor.lookup(id) === undefined) {
       const deadlineMs = this.timeMs + 1000 * ttlSeconds;
+      // This may renew the key lease that the key already has, and return its id instead of `id`.
       lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs }, request);
     }
 
@@ -115,7 +116,8 @@ export class WriteTxn {
     const previous = before === undefined ? undefined : fetch(this.state, before);
     const value = addToCounter(previous?.value, delta);
     if (typeof value === "string") return refuse(value); // a string is the reason why the addition failed
-    // If the id is in use, the put would attach the key to an existing lease, for which the user may lack permission.
+    // `expiry.lease` is the id for the new key's lease. If that id is in use, the put would attach the key to an
+    // existing lease, for which the user may lack permission.
     if (previous === undefined && expiry !== undefined && lessor.lookup(expiry.lease) !== undefined)
       return refuse("lease-exists");
     // A new key gets the requested TTL, if any. An existing key keeps its lease.

@@ -30,6 +30,7 @@ export class AppliedState {
   private _engine: string;
   private _cluster: ClusterState;
   private _auth: AuthState;
+  /** Whether this node has been a member since it started. A node that has yet to join does not count as removed. */
   private wasMember: boolean;
   private _isRemoved = false;
 
@@ -68,9 +69,10 @@ export class AppliedState {
   /** Updates `isRemoved` after a membership entry or a snapshot has been applied. */
   membershipApplied(membership: Membership): void {
     const isMember = nodesOf(membership).includes(this.self.node);
-    // After a restart, entries from before this member joined may be applied again.
-    const joinsLater = nodesOf(this.node.membership).includes(this.self.node);
-    this._isRemoved = !isMember && !joinsLater && this.wasMember;
+    // After a restart, entries from before this member joined may be applied again. So also check `node.membership`,
+    // which is the newest membership in the log.
+    const isInNewestMembership = nodesOf(this.node.membership).includes(this.self.node);
+    this._isRemoved = !isMember && !isInNewestMembership && this.wasMember;
     this.wasMember ||= isMember;
   }
 

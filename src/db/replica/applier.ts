@@ -159,6 +159,7 @@ export class Applier {
     if (refused !== undefined) return end({ refused });
     // The store builds a response only if a local client is waiting. Silent proposals come from the replica itself.
     const needsResponse = claim !== undefined && !claim.isSilent;
+    // A put is always short, so it avoids the overhead of running in steps.
     if (command.type === "put") return end(watchable.apply(command, { isAnswered: needsResponse }).result);
     this.begin(this.applyInSteps(command, needsResponse, end));
   }
@@ -199,6 +200,7 @@ export class Applier {
     if (succeeded && mayGrantLeases)
       for (const { ttlSeconds } of watchable.store.grantedLeases) observer.leaseGrantedByPut?.(ttlSeconds);
     if (succeeded && isMembershipCommand(command)) {
+      // The outcome is reported with the next entry, which should be Raft's membership entry.
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {
       this.reportOutcome(claim, { index, term }, result);
@@ -215,6 +217,7 @@ export class Applier {
     return this.context.cluster().apply(command);
   }
 
+  /** CORRUPT rejects all commands but lease checkpoints. NOSPACE rejects those that may enlarge the store. */
   private refusedByAlarm(command: Command): ClusterRefusal | undefined {
     const cluster = this.context.cluster();
     if (cluster.alarms().length === 0) return undefined;

@@ -22,6 +22,7 @@ const CONCURRENT_SEGMENTS = 3;
 export class Background {
   private readonly wal: Wal;
   private readonly compactor: LogCompactor;
+  /** The running work. `work.done` notifies the WAL; for a snapshot, the outer `done` then notifies the compactor. */
   private inFlight: { readonly work: Work; readonly done?: () => void } | undefined;
   private markedAt: number;
 
@@ -62,9 +63,9 @@ export class Background {
   /** Reports that the disk operations of the work returned by `start` have completed. */
   done(): void {
     assert(this.inFlight !== undefined, "only work that is in flight ends");
-    const { work, done } = this.inFlight;
+    const { work, done: notifyCompactor } = this.inFlight;
     this.inFlight = undefined;
     work.done();
-    done?.();
+    notifyCompactor?.();
   }
 }

@@ -10,13 +10,12 @@ import { compareBytes } from "../bytes.ts";
 import { lengthOfKeyValue, type StoredKeyValue, writeKeyValue } from "../key-value.ts";
 import type { Bounds, Write } from "./engine.ts";
 
-/**
- * WIDTH numbers locate a row: its offset in its buffer, the key's length, and the length of the record after the key.
- */
+// A row's location consists of three numbers: its offset in its buffer, the length of its key, and the length of the
+// record that follows the key. These constants are their positions within the location.
 const OFFSET = 0;
 const KEY_BYTES = 1;
 const RECORD_BYTES = 2;
-const WIDTH = 3;
+const FIELDS_PER_ROW = 3;
 
 /** Allocates rows from shared buffers, which can be garbage-collected once their rows are committed. */
 const slab = new Slab();
@@ -24,7 +23,7 @@ const slab = new Slab();
 export class AppendedRows {
   /** For each row, the buffer that holds it. */
   private buffers: ArrayBufferLike[] = [];
-  /** The locations of all rows, as WIDTH consecutive numbers per row. */
+  /** The locations of all rows, one after the other. */
   private places: number[] = [];
 
   get length(): number {
@@ -64,7 +63,7 @@ export class AppendedRows {
   /** Forgets the first `count` rows. */
   drop(count: number): void {
     this.buffers = this.buffers.slice(count);
-    this.places = this.places.slice(count * WIDTH);
+    this.places = this.places.slice(count * FIELDS_PER_ROW);
   }
 
   private countBelow(key: Uint8Array): number {
@@ -81,6 +80,6 @@ export class AppendedRows {
   }
 
   private field(row: number, field: number): number {
-    return this.places[row * WIDTH + field] as number;
+    return this.places[row * FIELDS_PER_ROW + field] as number;
   }
 }

@@ -2,16 +2,7 @@
 // crash.
 import { assert } from "../../../base/index.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
-import {
-  type Bounds,
-  type Engine,
-  type EngineReader,
-  type EngineView,
-  type Row,
-  TABLES,
-  type Table,
-  type Write,
-} from "./engine.ts";
+import { type Bounds, type Engine, type EngineView, type Row, TABLES, type Table, type Write } from "./engine.ts";
 
 type Tables = Readonly<Record<Table, SortedMap<Uint8Array, Uint8Array>>>;
 
@@ -70,10 +61,10 @@ export class MemoryEngine implements Engine {
    * This engine is unchanged.
    */
   crash({ survivors = 0 }: { readonly survivors?: number } = {}): MemoryEngine {
-    const left = this.survivable[Math.min(survivors, this.survivable.length - 1)];
-    assert(left !== undefined, "there is always a flushed state");
+    const surviving = this.survivable[Math.min(survivors, this.survivable.length - 1)];
+    assert(surviving !== undefined, "there is always a flushed state");
     const engine = new MemoryEngine();
-    for (const table of TABLES) left[table].forEachPair((key, value) => void engine.tables[table].set(key, value));
+    for (const table of TABLES) surviving[table].forEachPair((key, value) => void engine.tables[table].set(key, value));
     engine.survivable = [clone(engine.tables)];
     return engine;
   }
@@ -87,18 +78,18 @@ class MemoryView implements EngineView {
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return this.open()[table].get(key);
+    return this.requireTables()[table].get(key);
   }
 
-  range(table: Table, bounds: Bounds): ReturnType<EngineReader["range"]> {
-    return entriesWithin(this.open()[table], bounds);
+  range(table: Table, bounds: Bounds): Iterable<Row> {
+    return entriesWithin(this.requireTables()[table], bounds);
   }
 
   close(): void {
     this.tables = undefined;
   }
 
-  private open(): Tables {
+  private requireTables(): Tables {
     assert(this.tables !== undefined, "a view is not used after it was closed");
     return this.tables;
   }

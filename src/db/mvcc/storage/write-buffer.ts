@@ -108,7 +108,7 @@ export class WriteBuffer implements EngineReader {
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     const write = this.pending[table].get(key);
-    if (write !== undefined) return write.value;
+    if (write !== undefined) return write.value; // undefined if the write is a removal
     const appended = table === "key" ? this.appended.get(key) : undefined;
     return appended ?? this.engine.get(table, key);
   }
@@ -149,7 +149,7 @@ export class WriteBuffer implements EngineReader {
 
   /**
    * Commits the next `rowCount` appended rows early, so that the final commit is small. Returns false, and commits
-   * nothing, if fewer rows are waiting. The rows are above the revision stored in the engine, so `openingState`
+   * nothing, if fewer rows are waiting. The rows are above the revision stored in the engine, so opening the store
    * discards them if the process crashes before the final commit.
    */
   commitAhead(rowCount: number): boolean {

@@ -20,6 +20,7 @@ export class GatheredEvents {
     this.encode = encode;
   }
 
+  /** Appends events. `isLong` means that at least LONG_REVISION_EVENTS events of the revision were read earlier. */
   add(events: readonly WatcherEvent[], { isLong }: { readonly isLong: boolean }): void {
     if (this.encode === undefined || !isLong) {
       for (const event of events) this.events.push(event);

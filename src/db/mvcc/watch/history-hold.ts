@@ -53,7 +53,7 @@ export class HistoryHold {
   }
 
   delete(watcher: Watcher): void {
-    if (this.holders.delete(watcher) && this.holders.size === 0) this.advance();
+    if (this.holders.delete(watcher) && this.holders.size === 0) this.advance(); // releases the hold
   }
 
   /** Advances time. Removes the watchers that have delayed compaction for too long, and releases unneeded history. */

@@ -43,18 +43,19 @@ export function scanHistory(
   let eventsLeft = eventsMax;
   let bytesLeft = Number.isFinite(eventsMax) ? CHUNK_BYTES : Number.POSITIVE_INFINITY;
   const bounds = { from: revisionKey(from), to: revisionKey({ main: to + 1, sub: 0 }) };
-  for (const [row, record] of buffer.range("key", bounds)) {
-    const at = revisionOf(row);
-    if (eventsLeft <= 0 || bytesLeft <= 0) return { revisions, next: at };
+  for (const [rowKey, record] of buffer.range("key", bounds)) {
+    const position = revisionOf(rowKey);
+    if (eventsLeft <= 0 || bytesLeft <= 0) return { revisions, next: position };
     eventsLeft--;
     bytesLeft -= record.length;
     const kv = decodeKeyValue(record);
-    const event: KeyEvent = isTombstone(row)
-      ? { type: "delete", kv: { ...kv, modRevision: at.main } }
+    // A tombstone's record has only the key, but its event also reports the revision of the deletion.
+    const event: KeyEvent = isTombstone(rowKey)
+      ? { type: "delete", kv: { ...kv, modRevision: position.main } }
       : { type: "put", kv };
     const last = revisions.at(-1);
-    if (last?.revision === at.main) last.events.push(event);
-    else revisions.push({ revision: at.main, events: [event] });
+    if (last?.revision === position.main) last.events.push(event);
+    else revisions.push({ revision: position.main, events: [event] });
   }
   return { revisions, next: undefined };
 }

@@ -68,10 +68,10 @@ function collect<Value>(
   const lowest = keys[first];
   if (node === undefined || lowest === undefined || node.highestEnd <= lowest) return;
   collect(node.left, search, first);
-  const within = partitionPoint(keys.length, (at) => (keys[at] as KeyText) < node.from);
-  const candidate = keys[within]; // the lowest key at or after the start of this node's range
+  const candidateIndex = partitionPoint(keys.length, (at) => (keys[at] as KeyText) < node.from);
+  const candidate = keys[candidateIndex]; // the lowest key at or after the start of this node's range
   if (candidate !== undefined && candidate < node.to) found.push(node.value);
-  collect(node.right, search, within);
+  collect(node.right, search, candidateIndex);
 }
 
 function isSame(one: Span, other: Span): boolean {

@@ -82,6 +82,7 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     // Range watchers: search the tree once for all keys, and then select each watcher's events.
     if (this.ofRanges.size === 0) return;
     const keys = keyed.map(({ key }) => key).sort();
+    // The defaults apply only if there are no events, in which case no watcher matches.
     const wantedBy = selectorOf(events, keyed, { lowest: keys[0] ?? "", highest: keys.at(-1) ?? "" });
     for (const watcher of this.byRange.containing(keys).flatMap((group) => [...group])) {
       const wanted = wantedBy(watcher);

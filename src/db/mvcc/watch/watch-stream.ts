@@ -96,6 +96,7 @@ export class WatchStream {
     const range = keyInterval(key, request.rangeEnd);
     if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
     if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
+    // A negative revision precedes all history. A positive one that was compacted is reported later, through `end`.
     if (startRevision < 0) return { refused: "compacted" };
     const id = watchId ?? this.allocateId();
     const watcher: Watcher = {

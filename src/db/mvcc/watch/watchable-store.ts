@@ -238,6 +238,7 @@ export class WatchableStore {
     });
   }
 
+  /** Whether the watcher needs a compacted revision whose records are not being kept for it. */
   private isCompacted(watcher: Watcher): boolean {
     return watcher.next < this._store.compactRevision && !this.hold.has(watcher);
   }
@@ -265,6 +266,7 @@ export class WatchableStore {
       gathered.delete(watcher);
     }
 
+    // `next` is the first change that this chunk leaves unread, or undefined at the end of the history.
     const { revisions, next } = this._store.scanHistory({ from: pass.from, to: this._store.revision, eventsMax });
     for (const part of revisions) {
       const eventsInEarlierChunks = part.revision === pass.from.main ? pass.from.sub : 0;

@@ -59,11 +59,11 @@ export class ClusterState {
   constructor(store: Store, membership: Membership, firstMembers: readonly MemberAttributes[]) {
     this.store = store;
     this._membership = readMembership(store.getMeta(MEMBERSHIP)) ?? membership;
-    const known = store.getMeta(MEMBERS);
+    const storedMembers = store.getMeta(MEMBERS);
     this._isBootstrapped = store.getMeta(BOOTSTRAPPED) !== undefined;
     this.firstMembers = firstMembers;
-    if (known !== undefined) {
-      for (const member of readMembers(new ByteReader(known))) this.set(member);
+    if (storedMembers !== undefined) {
+      for (const member of readMembers(new ByteReader(storedMembers))) this.set(member);
     }
     this.raisedAlarms = readAlarms(store.getMeta(ALARMS));
     this.removed = new Set(readIds(store.getMeta(REMOVED)));
@@ -120,9 +120,9 @@ export class ClusterState {
   }
 
   attributesOf(id: MemberId): MemberAttributes | undefined {
-    const known = this.attributes.get(id);
-    const first = this._isBootstrapped ? undefined : this.firstMembers.find((member) => member.id === id);
-    return first === undefined ? known : merged(first, known);
+    const published = this.attributes.get(id);
+    const configured = this._isBootstrapped ? undefined : this.firstMembers.find((member) => member.id === id);
+    return configured === undefined ? published : merged(configured, published);
   }
 
   /** Raft's members, sorted by id, with their attributes. */
@@ -133,6 +133,7 @@ export class ClusterState {
     return nodesOf(this._membership)
       .map((node) => {
         const id = memberIdOf(node);
+        // Attributes may be missing until this replica has applied the command that records them.
         const { name, peerUrls, clientUrls } = this.attributesOf(id) ?? { name: "", peerUrls: [], clientUrls: [] };
         return { id, name, peerUrls, clientUrls, isLearner: learners.has(node) };
       })
@@ -166,7 +167,7 @@ export class ClusterState {
         return this.update(command.id, { name: command.name, clientUrls: command.clientUrls });
       case "cluster-version":
         return this.raiseVersion(command.version);
-      default:
+      default: // "member-remove" and "member-promote" leave all the work to `changeMembership`
         return this.memberResult();
     }
   }

@@ -25,6 +25,7 @@ export const VERSION_WITH = {
   keyTtls: KEY_LEASES_VERSION,
   /** A revocation can forbid puts to reuse the lease's id for `barMs`. */
   barredLeaseIds: BARS_VERSION,
+  /** The put options `grantSeconds` and `replacesLease`, which were introduced together with barred ids. */
   putLeaseOptions: BARS_VERSION,
   increments: 6,
 } as const;
@@ -54,6 +55,7 @@ export function commandAt(version: number, requested: MemberCommand): MemberComm
     case "increment":
       return version >= VERSION_WITH.increments ? command : undefined;
     case "txn":
+      // Older versions do not know the field `visitsMax`, so the command is rebuilt without it.
       return version >= VERSION_WITH.txnVisitLimit ? command : { type: command.type, request: command.request };
     default:
       return command;
@@ -65,11 +67,11 @@ export function commandAt(version: number, requested: MemberCommand): MemberComm
  * restored data. An older binary would not know keys with a TTL, or would ignore the users and accept every caller.
  */
 export function versionFor(
-  { isEnabled }: Pick<AuthState, "isEnabled">,
+  { isEnabled: isAuthEnabled }: Pick<AuthState, "isEnabled">,
   { keyLeases }: Pick<Store, "keyLeases">,
 ): number {
   if (keyLeases.size > 0) return VERSION_WITH.keyTtls;
-  return isEnabled ? VERSION_WITH.auth : 1;
+  return isAuthEnabled ? VERSION_WITH.auth : 1;
 }
 
 /** Throws IncompatibleError if the cluster has a version that this binary doesn't support. */

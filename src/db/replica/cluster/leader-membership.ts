@@ -63,6 +63,7 @@ export class LeaderMembership {
     const isInFlight = this.versionEntry.term === term && this.versionEntry.index > commitIndex;
     const version = this.versions.common(members(membership));
     if (isInFlight || version <= this.clusterOf().version) return;
+    // Encode the command for the new version, because the current one may predate the "cluster-version" command.
     if (!this.proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;
     this.versionEntry = { term, index: this.node.lastIndex };
   }
@@ -74,9 +75,9 @@ export class LeaderMembership {
   private writeFirstMembers(now: number): void {
     const { term, lastApplied } = this.node;
     const isInFlight = this.bootstrapEntry.term === term && this.bootstrapEntry.index > lastApplied;
-    const members = this.clusterOf().unwrittenMembers;
-    if (isInFlight || members.length === 0 || this.tookOverIn !== term) return;
-    if (!this.proposals.appendOwn({ type: "bootstrap", members }, now)) return;
+    const firstMembers = this.clusterOf().unwrittenMembers;
+    if (isInFlight || firstMembers.length === 0 || this.tookOverIn !== term) return;
+    if (!this.proposals.appendOwn({ type: "bootstrap", members: firstMembers }, now)) return;
     this.bootstrapEntry = { term, index: this.node.lastIndex };
   }
 

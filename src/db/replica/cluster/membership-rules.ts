@@ -34,8 +34,8 @@ export class MembershipRules {
   changeOf(command: MemberCommand): readonly MembershipChange[] | undefined {
     switch (command.type) {
       case "member-add": {
-        const isVoter = !command.isLearner && this.clusterOf().version < VERSION_WITH.automaticPromotion;
-        return [{ type: isVoter ? "add-voter" : "add-learner", id: nodeIdOf(command.id) }];
+        const votesImmediately = !command.isLearner && this.clusterOf().version < VERSION_WITH.automaticPromotion;
+        return [{ type: votesImmediately ? "add-voter" : "add-learner", id: nodeIdOf(command.id) }];
       }
       case "member-promote":
         return [{ type: "add-voter", id: nodeIdOf(command.id) }];
@@ -67,6 +67,7 @@ export class MembershipRules {
 
   /** Whether the log has unapplied changes to users or roles. If so, the caller's permission can't be checked yet. */
   private areUsersChanging(): boolean {
+    // `entries` returns undefined if a snapshot has replaced that part of the log.
     const unapplied = this.node.entries({ from: this.node.lastApplied + 1 }) ?? [];
     return unapplied.some(isAuthEntry);
   }
@@ -102,7 +103,7 @@ export class MembershipRules {
   private checkRemove(id: MemberId): ClusterRefusal | undefined {
     const { membership } = this.node;
     if (!isMember(membership, id)) return "member-not-found";
-    if (!membership.voters.includes(nodeIdOf(id))) return undefined;
+    if (!membership.voters.includes(nodeIdOf(id))) return undefined; // removing a learner cannot cost the quorum
     const remaining = membership.voters.filter((node) => node !== nodeIdOf(id));
     return this.hasQuorumStarted(remaining) ? undefined : "not-enough-started-members";
   }

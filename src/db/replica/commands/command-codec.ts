@@ -96,7 +96,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   if (writer.length > 0) writer.take(); // discards the partial output of a call that threw
   writer.uint8(FORMAT_VERSION);
   const timeMs = "timeMs" in command ? command.timeMs : undefined;
-  const typeNumber = TYPE_NUMBERS.get(command.type) ?? 0;
+  const typeNumber = TYPE_NUMBERS.get(command.type) ?? 0; // TYPES lists every type, so the default is never used
   writer.uint8(timeMs === undefined ? typeNumber : typeNumber | TIMED);
   writeOrigin(writer, id);
   writer.uint64(id.number);
@@ -121,7 +121,7 @@ export function hasOrigin(proposal: Uint8Array, origin: Uint8Array): boolean {
 
 /** Reads ProposalId.number from the header of a well-formed proposal. */
 export function proposalNumberOf(proposal: Uint8Array): number {
-  return uint64(viewOf(proposal), ORIGIN_TO);
+  return uint64(viewOf(proposal), ORIGIN_TO); // the number directly follows the origin
 }
 
 /** The id of the proposal in these bytes; undefined if they aren't a proposal. */
@@ -174,6 +174,7 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   const command = readCommand(reader, type);
   if (time !== undefined) {
     Object.assign(command, time);
+    // A timed revocation has one more field: the time for which puts may not reuse the lease's id.
     if (type === "lease-revoke") Object.assign(command, { barMs: reader.varint() });
   }
   // `isWhole` means that all bytes were read without an error. Any remaining bytes must be the principal.
@@ -264,7 +265,8 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
       return { type, request: readDeleteRange(reader) };
     case "txn": {
       const request = readTxn(reader);
-      // Cluster version 1 does not write `visitsMax`.
+      // Cluster version 1 writes neither `visitsMax` nor a principal, so its commands end here. Later versions always
+      // write `visitsMax`, so a principal cannot be mistaken for it.
       return reader.isWhole ? { type, request } : { type, request, visitsMax: reader.varint() };
     }
     case "compact":

@@ -49,6 +49,7 @@ export function readPut(reader: ByteReader): PutRequest {
     ignoreValue: (flags & PUT.ignoreValue) !== 0,
     ignoreLease: (flags & PUT.ignoreLease) !== 0,
   };
+  // `integer` reads a float64, and checks that it is a non-negative integer.
   if ((flags & PUT.ttl) !== 0) Object.assign(request, { ttlSeconds: reader.integer() });
   if ((flags & PUT.replacesLease) !== 0) Object.assign(request, { replacesLease: true });
   if ((flags & PUT.grant) !== 0) Object.assign(request, { grantSeconds: reader.integer() });
@@ -86,6 +87,7 @@ export function readDeleteRange(reader: ByteReader): DeleteRangeRequest {
   return (flags & DELETE.rangeEnd) === 0 ? { key, prevKv } : { key, rangeEnd: reader.bytes(), prevKv };
 }
 
+// Each enum in this file is encoded as a position in its list, so the order of the lists must not change.
 const SORT_ORDERS = ["none", "ascend", "descend"] as const;
 const SORT_TARGETS = ["key", "version", "create", "mod", "value"] as const satisfies readonly SortTarget[];
 const RANGE = { rangeEnd: 1, keysOnly: 2, countOnly: 4, numbers: 8 } as const;
@@ -179,6 +181,7 @@ export function writeTxn(writer: ByteWriter, { compare, success, failure }: TxnR
 }
 
 export function readTxn(reader: ByteReader, depth = 0): TxnRequest {
+  // `fail` does not throw. It makes all further lists empty, which ends the recursion.
   if (depth > DEPTH_MAX) reader.fail("a transaction is nested too deeply");
   const compare = reader.list(() => readCompare(reader));
   const success = reader.list(() => readOperation(reader, depth));
