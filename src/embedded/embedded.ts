@@ -49,10 +49,10 @@ export async function open(options: OpenOptions<string | URL> = {}): Promise<Emb
   try {
     await (launch.isAlone ? member.ready() : member.listening());
     if (!launch.isTemporary) warnOfBuildDirectory(member.dir);
-    const run = runDirectoryOf(member.dir);
+    const runDirectory = runDirectoryOf(member.dir);
     const db = new Embedded(member, options.credentials ?? undefined);
     if (isOn(options.releaseOnExit ?? options.shared))
-      db.connection.lockLeaseId = () => lockLeases.issueId(run, member);
+      db.connection.lockLeaseId = () => lockLeases.issueId(runDirectory, member);
     return db;
   } catch (error) {
     await member.stop();
@@ -62,11 +62,12 @@ export async function open(options: OpenOptions<string | URL> = {}): Promise<Emb
 
 /** Implements `open` under `keelson/testing`: no process is started, and the client uses the simulated cluster. */
 function simulated(): Embedded {
+  // The key is arbitrary: any successful linearizable read shows that the cluster has a leader.
   const ready = async (signal?: AbortSignal): Promise<void> => {
     await retryThroughOutages(db, signal, () => db.get("ready", { countOnly: true, signal }));
   };
-  const done = async (): Promise<void> => undefined;
-  const member = { socket: "", failed: new AbortController().signal, ready, listening: done, stop: done };
+  const noop = async (): Promise<void> => undefined;
+  const member = { socket: "", failed: new AbortController().signal, ready, listening: noop, stop: noop };
   const db: Embedded = new Embedded(member, undefined);
   return db;
 }

@@ -49,6 +49,7 @@ const PATH = rule(
   (value) => NON_EMPTY_STRING.accepts(value) || isFileUrl(value),
 );
 const RECORD = rule("a plain object", (value) => Object.prototype.toString.call(value) === "[object Object]");
+// The declared type is string, but numbers and booleans from untyped callers are accepted and converted.
 const FLAG_VALUE = rule("a string", (value) => ["string", "number", "bigint", "boolean"].includes(typeof value));
 const RULES: OptionRules<OpenOptions> = {
   dir: PATH,
@@ -131,11 +132,14 @@ function flagsOf(options: OpenOptions, security: Flags): Flags {
   }
   const defaults = { ...DEFAULT_FLAGS };
   if (!("auto-compaction-retention" in given)) Object.assign(defaults, COMPACTION_FLAGS);
+  // The "experimental-" flag is the former name of the one in ALONE_FLAGS. Under its current name, a given flag simply
+  // overrides the default below.
   if (options.cluster === undefined && !("experimental-warning-apply-duration" in given))
     Object.assign(defaults, ALONE_FLAGS);
   const authenticatesPeers = options.secret !== undefined || options.tls !== undefined;
   return {
     ...defaults,
+    // With "auto", the member asks its peers whether to found or join the cluster, so they must be authenticated.
     "initial-cluster-state": authenticatesPeers ? "auto" : "new",
     "listen-peer-urls": peerUrl,
     "listen-client-urls": SOCKET_URL,
@@ -168,8 +172,8 @@ function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
  */
 export function inTermsOfOptions(message: string, given: readonly string[]): string {
   // The path components that contain something that looks like a flag after their first character.
-  const names = given.flatMap((text) => text.split("/")).filter((name) => name.search(SETTING) > 0);
-  const isQuoted = (at: number): boolean => names.some((name) => occursAround(message, name, at));
+  const flagLikeNames = given.flatMap((text) => text.split("/")).filter((name) => name.search(SETTING) > 0);
+  const isQuoted = (at: number): boolean => flagLikeNames.some((name) => occursAround(message, name, at));
   return message
     .replaceAll(SETTING, (text, flag: string | undefined, at: number) => {
       const option = flag === undefined ? "heapMb" : OPTION_OF_FLAG.get(flag);
@@ -204,6 +208,7 @@ function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   const options: OpenOptions<string | URL> = withoutAbsent(given);
   const { dir, restoreFrom, shared, cluster, secret, tls } = options;
   if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, by which the programs find their member");
+  // An explicit `dir: undefined` or `dir: null` is probably a mistake, such as an unset environment variable.
   if (dir === undefined && "dir" in given)
     warnOnce(`open: dir is ${given.dir}, so the data is deleted at the end`, () => "; give a path, or leave dir out");
   if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });

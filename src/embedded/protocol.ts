@@ -2,7 +2,8 @@
 // After that, it sends Reports and receives Requests.
 //
 // A private member uses Node's IPC channel, and stops when the channel closes. The kernel closes the channel when the
-// application exits for any reason. Log reports go to standard error instead, because that queue is bounded.
+// application exits for any reason. Log reports go to standard error instead: the member limits how much log output it
+// buffers for that stream, whereas unread IPC messages would pile up without limit.
 //
 // A shared member exchanges JSON lines with each application over its control socket, starting with a Greeting. Until
 // that socket is open, the member sends its reports to standard output.
@@ -77,13 +78,16 @@ export interface Greeting {
 /** Reports that the member cannot start. */
 export interface Refusal {
   /**
-   * "in-use" means that this process exits because another embedded member has locked the directory. "refused" covers
-   * every other reason why startup has failed or must be abandoned.
+   * Tells the application whether to keep looking for a shared member. "in-use": another embedded member has locked the
+   * directory, and the application may be able to attach to that one. "refused": startup has failed for another reason.
    */
   readonly type: "refused" | "in-use";
   /** A one-line explanation for the user. */
   readonly reason: string;
-  /** "in-use" if any other process, including `keelson serve`, is using the directory. Earlier releases omit this. */
+  /**
+   * Selects the advice in the error message. Its "in-use" is broader than that of `type`, and covers any process: if
+   * `keelson serve` holds the directory, `type` is "refused" and `code` is "in-use". Earlier releases omit this field.
+   */
   readonly code?: "in-use" | "other";
 }
 

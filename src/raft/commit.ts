@@ -33,7 +33,10 @@ export function hasCommittedInTerm(raft: Raft): boolean {
   return raft.leader !== undefined && raft.stateMachine.commitIndex >= raft.leader.termStartIndex;
 }
 
-/** The leader's own log counts only as far as it is durable, as on any member (etcd issue 14370 shows why). */
+/**
+ * Returns the last index that a member is known to hold durably. The leader's own unsynced entries don't count, or a
+ * crash could lose an acknowledged write (etcd issue 14370).
+ */
 function durableMatch(raft: Raft, id: NodeId): LogIndex {
   if (id === raft.node.id) return raft.stateMachine.log.durableIndex;
   return raft.leader?.progress.get(id)?.matchIndex ?? 0;

@@ -55,6 +55,7 @@ export function recordVote(raft: Raft, { from, granted }: { from: string; grante
  */
 export function countOwnVoteIfDurable(raft: Raft): void {
   const { voting, node } = raft;
+  // A candidate persists its new term and its own vote together, so a durable term implies a durable vote.
   const durable = voting.durableTerm === voting.currentTerm;
   if (node.role === "candidate" && durable && !voting.votesReceived.has(node.id)) {
     recordVote(raft, { from: node.id, granted: true });

@@ -23,10 +23,11 @@ export type Item =
 /** The item header: kind (u8), three zero bytes, payload length (u32), and the fields `first` and `second` (u64). */
 const ITEM_HEADER_BYTES = 24;
 const KIND = { command: 1, "no-op": 2, membership: 3, hardState: 4, compacted: 5, installed: 6, position: 7 } as const;
+/** An encoded SnapshotPlace: index (u64) and term (u64). */
 const PLACE_BYTES = 16;
 const EMPTY = new Uint8Array(0);
 /** Allocates record buffers from shared blocks. That is cheap, because records are dropped once they are written. */
-const records = new Slab();
+const recordSlab = new Slab();
 
 /** An item as it is stored. `first` and `second` depend on the kind, and are usually an index and a term. */
 interface Encoded {
@@ -48,7 +49,7 @@ export function encodeItems(
   const encoded = items.map(encodeItem);
   let length = headerBytes;
   for (const { payload } of encoded) length += ITEM_HEADER_BYTES + payload.length;
-  const bytes = records.allocate(Math.ceil(length / paddedTo) * paddedTo);
+  const bytes = recordSlab.allocate(Math.ceil(length / paddedTo) * paddedTo);
   const view = viewOf(bytes);
   let at = headerBytes;
   for (const { kind, first, second, payload } of encoded) {

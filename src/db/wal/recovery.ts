@@ -60,11 +60,13 @@ export function* recoveringLog(
     .sort((a, b) => a - b);
   const hasSnapshot = names.some((name) => placeOfSnapshot(name) !== undefined);
   const mark = readMark(disk, { identity, hasLog: numbers.length > 0, hasSnapshot });
+  // There is no log yet. readMark has thrown if there are segments without a mark, or if all segments were lost.
   if (mark === undefined || numbers.length === 0) return { mark };
+  // The numbers of the segments to replay. There is at least one, so `?? 0` below only satisfies the type checker.
   const run = lastRun(numbers);
   const replay = new Replay();
   const { segments, end, tornBytes, lastBytes } = yield* readingSegments(disk, run, { identity, mark, replay });
-  const { snapshot, damagedSnapshots } = chooseSnapshot(disk, { identity, replay, first: run[0] ?? 0 });
+  const { snapshot, damagedSnapshots } = chooseSnapshot(disk, { identity, replay, firstSegment: run[0] ?? 0 });
   const place = snapshot && { index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm };
   const recovered = {
     hardState: replay.hardStateWith(place),
@@ -148,6 +150,7 @@ function* readingSegments(
       if (startIndex === undefined) return "a segment does not begin with a position";
       return replay.apply(items);
     });
+    // `startIndex` is set by now, because readRecords throws if the segment has no record.
     segments.push({ number, startIndex: startIndex ?? 0 });
     if (number === numbers[numbers.length - 1]) tornBytes = tornTail(segment, end, mark.sequence);
     lastBytes = bytes;
@@ -160,7 +163,7 @@ function* readingSegments(
 /** The newest intact snapshot from which the log continues without a gap. */
 function chooseSnapshot(
   disk: DiskReader,
-  { identity, replay, first }: { identity: Identity; replay: Replay; first: number },
+  { identity, replay, firstSegment }: { identity: Identity; replay: Replay; firstSegment: number },
 ): { snapshot: Snapshot | undefined; damagedSnapshots: readonly string[] } {
   const damagedSnapshots: string[] = [];
   let failure: CorruptionError | undefined;
@@ -179,7 +182,7 @@ function chooseSnapshot(
   // No snapshot is needed if the log is complete from index 1.
   if (replay.reaches(undefined)) return { snapshot: undefined, damagedSnapshots };
   if (failure !== undefined) throw failure;
-  throw new CorruptionError(segmentName(first - 1), "it is missing, and no snapshot stands for what it held");
+  throw new CorruptionError(segmentName(firstSegment - 1), "it is missing, and no snapshot stands for what it held");
 }
 
 function readSnapshotAt(disk: DiskReader, place: SnapshotPlace, identity: Identity): Snapshot {

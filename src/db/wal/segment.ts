@@ -103,7 +103,8 @@ export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSe
   const later = findLaterRecord(bytes, { from: end.at, sequence: end.sequence, salt: end.salt });
   if (later !== undefined)
     throw new CorruptionError(file, `${damaged}, but it was synced before the one at byte ${later}`);
-  let last = bytes.length;
-  while (bytes[last - 1] === 0) last--;
-  return last - end.at;
+  // The file was preallocated with zeros, so the torn write ends with the last nonzero byte.
+  let tornEnd = bytes.length;
+  while (bytes[tornEnd - 1] === 0) tornEnd--;
+  return tornEnd - end.at;
 }

@@ -44,25 +44,25 @@ export function* writeSnapshotFile(
   snapshot: Snapshot,
   { identity, nonce }: { readonly identity: Identity; readonly nonce: number },
 ): Generator<DiskOperation> {
-  const to = snapshotName({ index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm });
-  const name = temporaryNameOf(to);
+  const finalName = snapshotName({ index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm });
+  const name = temporaryNameOf(finalName);
   const { bytes: head, crc } = encodeHead(snapshot, { identity, nonce });
   yield { type: "create", name, length: 0 };
   yield { type: "write", name, at: 0, bytes: head };
   let at = head.length;
-  let before = crc;
+  let runningCrc = crc;
   for (let from = 0; from < snapshot.state.length; from += CHUNK_BYTES) {
-    const state = snapshot.state.subarray(from, from + CHUNK_BYTES);
-    const bytes = new Uint8Array(CHUNK_HEADER_BYTES + state.length);
-    bytes.set(state, CHUNK_HEADER_BYTES);
-    before = crc32c(state, { before });
-    viewOf(bytes).setUint32(0, before, true);
-    viewOf(bytes).setUint32(4, state.length, true);
+    const chunk = snapshot.state.subarray(from, from + CHUNK_BYTES);
+    const bytes = new Uint8Array(CHUNK_HEADER_BYTES + chunk.length);
+    bytes.set(chunk, CHUNK_HEADER_BYTES);
+    runningCrc = crc32c(chunk, { before: runningCrc });
+    viewOf(bytes).setUint32(0, runningCrc, true);
+    viewOf(bytes).setUint32(4, chunk.length, true);
     yield { type: "write", name, at, bytes };
     at += bytes.length;
   }
   yield { type: "sync", name };
-  yield { type: "rename", from: name, to };
+  yield { type: "rename", from: name, to: finalName };
   yield { type: "sync-directory" };
 }
 
@@ -96,12 +96,12 @@ function readState(
   const view = viewOf(bytes);
   const state = new Uint8Array(stateBytes);
   let at = from;
-  let before = crc;
+  let runningCrc = crc;
   for (let done = 0; done < stateBytes; done += CHUNK_BYTES) {
     const start = at + CHUNK_HEADER_BYTES;
     const end = start + Math.min(CHUNK_BYTES, stateBytes - done);
-    before = crc32c(bytes, { before, from: start, to: end });
-    if (before !== view.getUint32(at, true) || end - start !== view.getUint32(at + 4, true)) {
+    runningCrc = crc32c(bytes, { before: runningCrc, from: start, to: end });
+    if (runningCrc !== view.getUint32(at, true) || end - start !== view.getUint32(at + 4, true)) {
       throw new CorruptionError(file, `the checksum of its state is wrong from byte ${done} on`);
     }
     state.set(bytes.subarray(start, end), done);

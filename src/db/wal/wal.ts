@@ -305,7 +305,10 @@ export class Wal {
     return items;
   }
 
-  /** Writes and syncs the record, in the current segment, or in the next one if that is full. */
+  /**
+   * Writes and syncs the record in the current segment, or in a new one if it doesn't fit. `previous` is the state of
+   * the log before these items, with which a new segment begins.
+   */
   private write(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
     const { sequence, chain, salt, at } = this.end;
     const record = encodeRecord(items, { sequence, previous: chain, salt });
@@ -363,11 +366,11 @@ export class Wal {
     this.requireAlive();
     assert(!this.inBackground, "one piece of background work at a time");
     this.inBackground = true;
-    const finish = () => {
+    const onDone = () => {
       this.inBackground = false;
       done();
     };
-    return { operations, done: finish };
+    return { operations, done: onDone };
   }
 
   /** Deletes segments that the oldest kept snapshot replaces, and snapshots that aren't kept. */
@@ -379,9 +382,10 @@ export class Wal {
       return number <= this.lastDurableSegment && startIndex <= compactedIndex;
     });
     const removed = this.segments.slice(0, Math.max(0, firstKept));
-    const due = this.due.filter((item) => item.type === "compacted");
-    const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...due].map(snapshotName));
+    const unrecorded = this.due.filter((item) => item.type === "compacted");
+    const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...unrecorded].map(snapshotName));
     const snapshots = [...this.snapshotFiles].filter((name) => !needed.has(name));
+    // If there is something to remove, the flag stays set, so that the next call checks again.
     this.mayPrune = removed.length > 0 || snapshots.length > 0;
     if (!this.mayPrune) return undefined;
     this.segments = this.segments.slice(removed.length);

@@ -17,7 +17,7 @@ const BACKLOG_LINES_MAX = 100;
 
 export class AttachedPrograms implements Owner {
   /** The member's own entry script and version, and the hashes of its options. Both are sent in the greeting. */
-  readonly #program: MemberProgram;
+  readonly #installation: MemberProgram;
   readonly #fingerprint: Fingerprint;
   /** Tracks the program that started this member. After SIGTERM, the member exits when that program disconnects. */
   readonly #starter: Starter | undefined;
@@ -36,7 +36,7 @@ export class AttachedPrograms implements Owner {
   #onDisconnect = (): void => undefined;
 
   constructor(program: MemberProgram, fingerprint: Fingerprint, starter: ProcessIdentity | undefined) {
-    this.#program = program;
+    this.#installation = program;
     this.#fingerprint = fingerprint;
     this.#starter = starter && new Starter(starter, () => this.#handOver());
     // Ignore broken pipes: these streams lead to the program that started this process, which may exit first.
@@ -59,7 +59,7 @@ export class AttachedPrograms implements Owner {
     this.#greeted.add(socket);
     assert(this.#phase === "used" || this.#attached.size === 0, "a new member has no attached programs");
     const isIdle = this.#phase === "used" && this.#attached.size === 0;
-    const own = { pid: process.pid, program: this.#program, fingerprint: this.#fingerprint };
+    const own = { pid: process.pid, program: this.#installation, fingerprint: this.#fingerprint };
     // `readsLists` announces that this member can read the current format of the files in which programs record their
     // locks. Without it, programs use the format of version 0.3.0.
     socket.write(encode({ type: "greeting", ...own, isIdle, readsLists: true }));

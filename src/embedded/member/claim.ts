@@ -26,6 +26,7 @@ const RACE_MS = 50;
 for (const signal of ["SIGINT", "SIGTERM", "SIGUSR2", "SIGHUP"]) process.on(signal, () => undefined);
 
 export const launch: Launch = JSON.parse(readFileSync(0, "utf8"));
+/** Describes this installation of the package, so that applications can restart a shared member from it. */
 export const program = {
   version: packageVersion(),
   file: process.argv[1] ?? "",
@@ -40,11 +41,8 @@ process.on("exit", () => cleanups.dispose());
 void owner.gone.then(() => setTimeout(abort, STOP_MS_MAX));
 
 exitIfDataIsGone();
-// Undefined if the directory is locked or unusable. In both cases, the reason has been reported.
-const claimed = await claimDirectory().catch((error: unknown) => {
-  const subject = launch.isTemporary ? "cannot use a temporary directory; check TMPDIR" : `--data-dir ${launch.dir}`;
-  return owner.report({ type: "refused", code: "other", reason: `${subject}: ${messageOf(error)}` });
-});
+const claimed = await claimDirectory().catch(reportUnusableDirectory);
+// There are no sockets if the directory is locked or unusable. In both cases, the owner has been told why.
 if (!claimed) process.exit(EXIT_CANNOT_START);
 export const sockets: MemberSockets = claimed;
 
@@ -72,8 +70,15 @@ async function claimDirectory(): Promise<MemberSockets | undefined> {
   const sockets = cleanups.use(new MemberSockets(dir, owner.accept));
   if (await sockets.open({ waitMs: shared ? RACE_MS : PREDECESSOR_MS })) return sockets;
   const reason = `--data-dir ${dir}: ${inUse(path.join(dir, "member")).message}`;
+  // `type` lets the applications of a shared member retry, and `code` selects the advice in their error message.
   await owner.report({ type: "in-use", code: "in-use", reason });
   return undefined;
+}
+
+/** Tells the owner why `claimDirectory` has thrown. Resolves with undefined, as that does for a locked directory. */
+function reportUnusableDirectory(error: unknown): Promise<void> {
+  const subject = launch.isTemporary ? "cannot use a temporary directory; check TMPDIR" : `--data-dir ${launch.dir}`;
+  return owner.report({ type: "refused", code: "other", reason: `${subject}: ${messageOf(error)}` });
 }
 
 /**

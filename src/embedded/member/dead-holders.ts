@@ -20,13 +20,13 @@ const NO_LEASE = 0n;
 export class DeadHolders {
   /** Undefined while the member is starting or restarting. */
   member: ReplicatedMember | undefined;
-  readonly #run: string;
-  readonly #own = ownIdentity();
+  readonly #runDirectory: string;
+  readonly #ownIdentity = ownIdentity();
   #isPolling = false;
 
   /** `run` is the path of the directory that contains the holders' files. */
   constructor(run: string) {
-    this.#run = run;
+    this.#runDirectory = run;
   }
 
   /**
@@ -35,11 +35,11 @@ export class DeadHolders {
    */
   async release(): Promise<boolean> {
     try {
-      const holders = holdersIn(this.#run);
-      const byState = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
+      const holders = holdersIn(this.#runDirectory);
+      const byState = Object.groupBy(holders, (holder) => stateOf(holder, this.#ownIdentity));
       const { ended = [], unknown = [], running = [] } = byState;
       if (this.member === undefined) return holders.length > 0;
-      if (ended.length > 0) await revokeAll(this.member, await this.#seriesOf(ended));
+      if (ended.length > 0) await revokeAll(this.member, await this.#seriesRecordedBy(ended));
       // A holder whose state cannot be determined is forgotten, so its leases expire after their TTL.
       await Promise.all([...ended, ...unknown].map(({ file }) => rm(file, { force: true })));
       return running.length > 0;
@@ -59,12 +59,12 @@ export class DeadHolders {
     this.#isPolling = false;
   }
 
-  async #seriesOf(ended: readonly Holder[]): Promise<ReadonlySet<bigint>> {
+  async #seriesRecordedBy(ended: readonly Holder[]): Promise<ReadonlySet<bigint>> {
     const all = new Set<bigint>();
     for (const holder of ended) {
       const recorded = await readSeries(holder);
       // Check again after reading. On systems without /proc, a new process that reuses the pid writes to the same file.
-      if (stateOf(holder, this.#own) === "ended") for (const series of recorded) all.add(series);
+      if (stateOf(holder, this.#ownIdentity) === "ended") for (const series of recorded) all.add(series);
     }
     return all;
   }

@@ -82,13 +82,14 @@ async function restore(file: string, config: ServerConfig, owner: Owner): Promis
   if (existsSync(dataLayout(config).identity))
     return warn(owner, `\`restoreFrom\` is ignored, because ${dataDir} has data; to restore, choose an empty \`dir\``);
   try {
+    // A restore always founds a new cluster, even if the member would otherwise join an existing one.
     await restoreSnapshot(file, { ...config, initialClusterState: "new" });
   } catch (error) {
     if (!(error instanceof DataLossError)) throw error;
     const rejoinsAutomatically = initialClusterState === "auto";
-    const next = rejoinsAutomatically ? "" : ", and replace this member with `db.cluster`";
+    const furtherAdvice = rejoinsAutomatically ? "" : ", and replace this member with `db.cluster`";
     throw new ServerConfigError(
-      `\`restoreFrom\` is refused, because the cluster that began with this backup is running; to get its data, remove \`restoreFrom\`${next}`,
+      `\`restoreFrom\` is refused, because the cluster that began with this backup is running; to get its data, remove \`restoreFrom\`${furtherAdvice}`,
     );
   }
 }
@@ -120,6 +121,7 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
 /** Returns the handlers that translate the server's lifecycle events into reports for the owner. */
 function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Parts): ServerEvents {
   const layout = dataLayout(config);
+  // `wasReady` means that the current run of the server has completed its startup. A leader may be lost after that.
   const state = { wasReady: false, hasLeader: false };
   const reportReadiness = (): void => void owner.report({ type: "ready", isReady: state.wasReady && state.hasLeader });
   return {
@@ -134,6 +136,7 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       }
       watch.pin([config.dataDir]); // not the log and store directories yet, because startup may quarantine them
     },
+    // A new member waits for its peers before it starts. Its peer port is already open, so it counts as listening.
     waiting: () => void owner.report({ type: "listening" }),
     // A wrong `name` or `dir` looks as if the member had moved to another address. Reject it here, before the server
     // reacts by replacing a member.
@@ -157,8 +160,8 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       state.hasLeader = true;
       reportReadiness();
     },
-    leader(member) {
-      state.hasLeader = member !== "0"; // the id 0 means that no leader is known
+    leader(leaderId) {
+      state.hasLeader = leaderId !== "0"; // the id 0 means that no leader is known
       reportReadiness();
     },
     // Release the locks of exited processes before reporting readiness, so that a restarted application's first
@@ -172,6 +175,7 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
   };
 }
 
+/** Warns the applications: through the control connections of a shared member, or else on standard error. */
 function warn({ logReader }: Owner, text: string): void {
   if (logReader && "forward" in logReader) logReader.forward({ text, stream: "stderr" });
   else console.error(text);

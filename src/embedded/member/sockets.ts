@@ -55,6 +55,7 @@ export class MemberSockets implements Disposable {
     const deadline = performance.now() + waitMs;
     while (!this.#tryLock()) {
       if (performance.now() >= deadline) return false;
+      // The delay is random, so that competing processes don't retry in lockstep.
       await delay(Math.random() * POLL_MS);
     }
     // Remove the stale sockets of the previous member, and those of an earlier call.
@@ -108,6 +109,7 @@ export class MemberSockets implements Disposable {
     this.#directory = directory;
     chmodSync(directory, 0o700);
     if ((statSync(directory).mode & 0o077) !== 0) throw new Error(`other users can enter ${directory}`);
+    // "control" is the longer of the two socket names, so this check covers both.
     if (Buffer.byteLength(socketIn(directory, "control")) > PATH_BYTES_MAX)
       throw new Error(`the path ${directory} is too long for a socket`);
     for (const [name, accept] of this.#acceptors) {

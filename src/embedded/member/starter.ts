@@ -44,6 +44,7 @@ export class Starter {
 
   #check(): void {
     if (!this.#isTerminating || this.#connections.size > 0) return;
-    if (this.#hasAttached || stateOf(this.#identity, ownIdentity()) === "ended") this.#onDue();
+    const hasDisconnected = this.#hasAttached; // it had a connection, and none is left
+    if (hasDisconnected || stateOf(this.#identity, ownIdentity()) === "ended") this.#onDue();
   }
 }

@@ -21,10 +21,11 @@ export interface Holder extends ProcessIdentity {
 }
 
 const COUNTER_BITS = 20n;
+/** Matches `holder-PROCESS` and `holder-SERIES-PROCESS`, where PROCESS is `PID-STARTED_AT-SCOPE`. */
 const FILE_NAME = /^holder-(?:(?<series>[0-9a-f]{1,11})-)?(?<pid>[1-9]\d{0,8})-(?<startedAt>\d+)-(?<scope>[0-9a-f]+)$/;
 /**
- * A full disk may truncate a line. The fixed length makes that detectable, and writing the line break first keeps a
- * truncated line from corrupting the next one.
+ * A holder's file has one series per line, in this many hexadecimal digits. A full disk may truncate a line. The fixed
+ * length makes that detectable, and writing the line break first keeps a truncated line from corrupting the next one.
  */
 const SERIES_DIGITS = 11;
 const LINE = /^[0-9a-f]{11}$/gm;
@@ -35,9 +36,9 @@ export function seriesOf(lease: bigint): bigint {
 
 /** Issues the lease ids for one thread's locks. */
 export class LockLeases {
-  #next = 0n;
-  #series = "";
-  #process = "";
+  #nextId = 0n;
+  #seriesHex = "";
+  #processName = "";
   /**
    * The files in which the current series is recorded, as a map from path to file identity. The path alone is not
    * enough: if a file is deleted, another thread may recreate it without this series.
@@ -56,24 +57,25 @@ export class LockLeases {
    */
   issueId(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
     // The counter is zero on the first call, and after it has overflowed.
-    const counter = BigInt.asUintN(Number(COUNTER_BITS), this.#next);
+    const counter = BigInt.asUintN(Number(COUNTER_BITS), this.#nextId);
     if (counter === 0n) this.#beginSeries();
-    const name = readsLists ? `holder-${this.#process}` : `holder-${this.#series}-${this.#process}`;
+    const name = readsLists ? `holder-${this.#processName}` : `holder-${this.#seriesHex}-${this.#processName}`;
     try {
       this.#record(path.join(run, name));
     } catch (error) {
       warnOnce("releaseOnExit: a lock would stay until its TTL", () => `: ${messageOf(error)}`);
     }
-    assert(seriesOf(this.#next) === BigInt(`0x${this.#series}`), "a lock's lease is of the recorded series");
-    return this.#next++;
+    assert(seriesOf(this.#nextId) === BigInt(`0x${this.#seriesHex}`), "a lock's lease is of the recorded series");
+    return this.#nextId++;
   }
 
   #record(file: string): void {
     const found = statSync(file, { bigint: true, throwIfNoEntry: false });
     if (found !== undefined && this.#recorded.get(file) === fileIdentityOf(found)) return;
     try {
-      appendFileSync(file, `\n${this.#series}`);
+      appendFileSync(file, `\n${this.#seriesHex}`);
     } finally {
+      // Give the file to the directory's owner even if the write has failed, because the file may have been created.
       inheritOwnerNow(file);
     }
     this.#recorded.set(file, fileIdentityOf(statSync(file, { bigint: true })));
@@ -83,10 +85,10 @@ export class LockLeases {
     const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
     // Lease ids are positive 64-bit integers, so clear the sign bit, and avoid series 0, which contains the id 0.
     const series = seriesOf(random >> 1n) || 1n;
-    this.#next = (series << COUNTER_BITS) + this.#firstCount;
-    this.#series = series.toString(16).padStart(SERIES_DIGITS, "0");
-    assert(this.#series.length === SERIES_DIGITS, "a series fits its line");
-    this.#process = nameOf(ownIdentity());
+    this.#nextId = (series << COUNTER_BITS) + this.#firstCount;
+    this.#seriesHex = series.toString(16).padStart(SERIES_DIGITS, "0");
+    assert(this.#seriesHex.length === SERIES_DIGITS, "a series fits its line");
+    this.#processName = nameOf(ownIdentity());
     this.#recorded.clear();
   }
 }
@@ -112,6 +114,7 @@ export async function readSeries({ file }: Holder): Promise<readonly bigint[]> {
   const seriesInName = FILE_NAME.exec(path.basename(file))?.groups?.["series"];
   if (seriesInName !== undefined) return parseSeries([seriesInName]);
   const content = await readFile(file, "latin1");
+  // Nothing matches if the holder created the file, but could not write a complete line.
   return parseSeries(content.match(LINE) ?? []);
 }
 

@@ -45,7 +45,7 @@ const YIELD_MS = 3000;
  */
 const IN_USE = { retryMs: 250, privateMs: 2000, silentMs: 10_000 };
 
-/** The result of one attempt to find or start a member and stay attached to it. */
+/** The result of one attempt to find or start a member and stay attached to it. `{}` means no failure and no pause. */
 interface Outcome {
   /** Why the member failed to start. Undefined if there was no such failure. */
   readonly problem?: string;
@@ -71,7 +71,7 @@ export class SharedMember extends MemberProcess {
   /** The version of this application's package. It is read again for each candidate, in case of an upgrade on disk. */
   #version: string;
   #isStopOverdue = false;
-  #stopped: Promise<void> | undefined;
+  #detached: Promise<void> | undefined;
 
   /** Starts looking for the member in the background. Throws if the member's entry script is missing. */
   constructor(launch: Launch, fingerprint: Fingerprint) {
@@ -83,8 +83,8 @@ export class SharedMember extends MemberProcess {
   }
 
   stop(drained?: Promise<unknown>): Promise<void> {
-    this.#stopped ??= this.#detach(drained);
-    return this.#stopped;
+    this.#detached ??= this.#detach(drained);
+    return this.#detached;
   }
 
   async #detach(drained: Promise<unknown> | undefined): Promise<void> {
@@ -106,7 +106,7 @@ export class SharedMember extends MemberProcess {
     let failures = 0;
     let pauseMs = 0;
     while (!this.ended.aborted) {
-      const outcome = await this.#attempt(pauseMs).catch((error: unknown) => refusal(messageOf(error)));
+      const outcome = await this.#attempt(pauseMs).catch((error: unknown) => finalFailure(messageOf(error)));
       this.#connection?.destroy();
       const { problem, isFinal } = outcome;
       if (problem === undefined) {
@@ -117,6 +117,7 @@ export class SharedMember extends MemberProcess {
       if (this.ended.aborted) return;
       failures++;
       pauseMs = outcome.pauseMs ?? RETRY_MS;
+      // At the first start, `open` should reject promptly. A restart is retried even after a failure that looks final.
       const isFirstStart = this.#data === undefined;
       if (isFinal && isFirstStart) this.fail(problem);
       else if (failures >= FAILED_STARTS_MAX) this.fail(`${problem} (${failures} starts have failed)`);
@@ -178,7 +179,7 @@ export class SharedMember extends MemberProcess {
     const answer = answerTo(greeting, { ...this.#fingerprint, version: this.#version });
     if (answer === "attach") return await this.#attach(connection, greeting);
     if (answer === "refuse")
-      return refusal(
+      return finalFailure(
         `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; use the same, or stop all its programs first`,
       );
     this.#rememberProgram(greeting);
@@ -197,6 +198,7 @@ export class SharedMember extends MemberProcess {
       );
     // A member of version 0.3.0 omits this field, and needs the application's locks recorded in an older file format.
     this.readsLists = greeting.readsLists === true;
+    // If this member exits, an application with the same options as the member gets the first chance to restart it.
     const restart = { pauseMs: hasSameOptions ? 0 : YIELD_MS };
     let hasStarted = false;
     // Set when the member announces its exit or fails to start. From then on, only its log lines matter.
@@ -260,6 +262,6 @@ export class SharedMember extends MemberProcess {
   }
 }
 
-function refusal(reason: string): Outcome {
+function finalFailure(reason: string): Outcome {
   return { problem: cannotStart(reason), isFinal: true };
 }

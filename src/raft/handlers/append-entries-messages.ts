@@ -60,7 +60,8 @@ export function handleAppendEntriesResponse(raft: Raft, message: AppendEntriesRe
 
 /**
  * Whether the follower rejected a message because of its older term; receive.ts then sets all positions to 0. Such a
- * response neither confirms leadership nor says anything about the follower's log.
+ * response neither confirms leadership nor says anything about the follower's log. An ordinary rejection can't look
+ * like this: its matchIndex is the rejected prevLogIndex, which is never 0, because all logs match at index 0.
  */
 function answersOlderTerm({ success, matchIndex, conflictIndex }: AppendEntriesResponse): boolean {
   return !success && matchIndex === 0 && conflictIndex === 0;
@@ -98,6 +99,7 @@ function accept(raft: Raft, message: AppendEntries, matchIndex: LogIndex): void 
 function reject(raft: Raft, message: AppendEntries): void {
   const { log } = raft.stateMachine;
   const conflictIndex = log.lastPossibleAgreement({ index: message.prevLogIndex, term: message.prevLogTerm });
+  // The term is unknown, and sent as 0, if the entry at conflictIndex has been compacted.
   const conflictTerm = log.termAt(conflictIndex) ?? 0;
   respond(raft, message, { success: false, matchIndex: message.prevLogIndex, conflictIndex, conflictTerm });
 }

@@ -87,10 +87,12 @@ export function handleReadIndex(raft: Raft, context: string): RequestResult {
   const { leader, voting, config, outbox } = raft;
   if (leader !== undefined) {
     if (leader.pendingReads.length >= config.pendingReadsMax) return refuse(raft, "too-many-reads");
+    // `from` names the follower that has forwarded a read. This read is the leader's own.
     enqueueRead(raft, { context, from: undefined });
     return { accepted: true };
   }
   if (voting.leader === undefined) return refuse(raft, "not-leader");
+  // On a follower, the limit applies to confirmed reads that are still waiting for their index to be applied.
   if (outbox.readStates.length >= config.pendingReadsMax) return refuse(raft, "too-many-reads");
   forwardRead(raft, context, voting.leader);
   return { accepted: true };

@@ -3,6 +3,9 @@
 //
 // A member can't reject entries that are already committed. For those entries, `awaitsCompaction` and `hasTooManyRows`
 // slow down the apply loop until memory is free.
+//
+// The store buffers its changes as rows, which take memory until they are committed to its database file. That commit
+// is unrelated to Raft's. A `quotaBytes` or `memoryBytesMax` of 0 disables that limit.
 import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 import type { ReplicaContext } from "../context.ts";
@@ -59,6 +62,7 @@ export class Quota {
     if (this.used.memory < OVERDRAWN_SHARE) this.overdrawnTicks = 0;
     if (!this.isMemoryFull || this.awaitsCompaction) return;
     if (!this.expectsRoom) return this.raiseAlarm();
+    // This count accumulates only from OVERDRAWN_SHARE on. At a lower usage, every tick resets it above.
     this.overdrawnTicks++;
     if (this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
   }
