@@ -37,6 +37,7 @@ export class Maintenance {
   private readonly watchable: WatchableStore;
   private readonly limits: MaintenanceLimits;
   private lastCommitAt: number;
+  /** The store's size at the last commit. */
   private committedBytes: number;
   private isCommitDue = false;
   /** While a large commit is written ahead in chunks: the number of rows that may remain after the latest chunk. */
@@ -103,17 +104,17 @@ export class Maintenance {
 
   private get mustCommit(): boolean {
     const { pendingWrites, sizeBytes } = this.watchable.store;
-    const isFull =
+    const isBatchFull =
       pendingWrites >= this.limits.commitRows ||
       sizeBytes - this.committedBytes >= COMMIT_SHARE * this.limits.unflushedBytesMax;
-    return this.isCommitDue || isFull;
+    return this.isCommitDue || isBatchFull;
   }
 
   /** Makes a commit due if there are changes and `commitIntervalMs` has passed, and resumes a paused scan. */
   tick(now: number, appliedIndex: LogIndex): void {
-    const isDue = now - this.lastCommitAt >= this.limits.commitIntervalMs;
+    const hasIntervalPassed = now - this.lastCommitAt >= this.limits.commitIntervalMs;
     const hasChanges = appliedIndex > this.watchable.store.appliedIndex || this.hasUncommittedScan;
-    if (isDue && hasChanges) this.isCommitDue = true;
+    if (hasIntervalPassed && hasChanges) this.isCommitDue = true;
     this.scanBudget.refill(now);
   }
 
@@ -183,6 +184,7 @@ export class Maintenance {
   private commitAhead(): boolean {
     const { store } = this.watchable;
     const { pendingWrites } = store;
+    // The most rows to write in one turn, either ahead or in the final commit.
     const rowsMax = 2 * this.limits.commitRows;
     if (pendingWrites <= rowsMax) return false;
     this.isCommitDue = true; // stays due until it is complete, however few rows remain

@@ -163,6 +163,7 @@ export interface ReplicaStorage {
  * all that Raft's snapshot contains, always fits into one chunk.
  */
 export function raftConfigOf({ raft }: ReplicaOptions): RaftConfig {
+  // The seed is not part of RaftConfig: the replica passes it to the node separately.
   const { seed: _, ...options } = raft;
   return raftConfig({ ...options, snapshotChunkBytesMax: 65_536 });
 }

@@ -59,6 +59,7 @@ export interface LeaseRequest {
 }
 export interface LeasesAnswered extends Envelope {
   readonly type: "LeasesAnswered";
+  /** Repeats the request's value, so that a restarted follower ignores responses to its earlier process. */
   readonly incarnation: number;
   readonly answers: readonly LeaseAnswer[];
 }

@@ -95,6 +95,7 @@ export class Reads {
 
   /** Records the read index of a batch and of all older batches. A second confirmation after a retry is ignored. */
   confirm({ context, readIndex }: ReadState): void {
+    // `startRound` passes the batch id to Raft as the round's context.
     const newest = Number(context);
     if (Number.isNaN(newest)) return; // leases/leader-leases.ts started this round, with a non-numeric context
     for (const id of this.inFlight.keys()) {
@@ -118,6 +119,7 @@ export class Reads {
     const { accepted } = this.node.readIndex(String(id), now);
     if (!accepted) return false;
     this.inFlight.set(id, now);
+    // A Map iterates in insertion order, so the first value belongs to the oldest batch. The map is not empty here.
     const oldestAt = this.inFlight.values().next().value ?? now;
     const gapMs = Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP);
     this.gapEndsAt = now + Math.min(gapMs, this.retryMs / ROUNDS_PER_RETRY_MIN);
@@ -127,7 +129,7 @@ export class Reads {
   /** Resends the newest batch in flight if it has timed out or the term has changed. */
   private retryNewest(now: number): void {
     let newest = 0;
-    for (const id of this.inFlight.keys()) newest = id;
+    for (const id of this.inFlight.keys()) newest = id; // ends at the last key, without copying the keys
     const sentAt = this.inFlight.get(newest);
     if (sentAt === undefined) return;
     const isDue = this.node.term !== this.sentInTerm || now - sentAt >= this.retryMs;

@@ -40,14 +40,15 @@ export interface StateMachine {
 
 /**
  * Invariant: the first `persisted` Readys of `queue` are durable, the next `appending` are being written, and the first
- * `applying` are applied.
+ * `fullyApplied` are applied.
  */
 export class ReadyPipeline {
   private readonly wal: Wal;
   private readonly queue: InFlight[] = [];
   private persisted = 0;
   private appending = 0;
-  private applying = 0;
+  private fullyApplied = 0;
+  /** The append in flight. */
   private work: Work | undefined;
   private durableIndex: LogIndex;
   private readonly recoveredCommitIndex: LogIndex;
@@ -115,27 +116,27 @@ export class ReadyPipeline {
    * Returns whether any Ready was finished.
    */
   process(node: RaftNode, machine: StateMachine): boolean {
-    while (this.applying < this.queue.length) {
+    while (this.fullyApplied < this.queue.length) {
       const isApplied = this.applyNext(machine);
       if (!isApplied) break;
-      this.applying++;
+      this.fullyApplied++;
     }
-    const done = Math.min(this.persisted, this.applying);
-    if (done === 0) return false;
-    for (const { ready } of this.queue.splice(0, done)) node.advance(ready);
-    this.persisted -= done;
-    this.applying -= done;
+    const finishedCount = Math.min(this.persisted, this.fullyApplied);
+    if (finishedCount === 0) return false;
+    for (const { ready } of this.queue.splice(0, finishedCount)) node.advance(ready);
+    this.persisted -= finishedCount;
+    this.fullyApplied -= finishedCount;
     return true;
   }
 
   /** Applies as much of the next Ready as possible. Returns true if all of it is applied. */
   private applyNext(machine: StateMachine): boolean {
     if (machine.isBusy) return false;
-    const inFlight = this.queue[this.applying];
+    const inFlight = this.queue[this.fullyApplied];
     assert(inFlight !== undefined, "there is a next Ready");
     const { snapshot, committedEntries } = inFlight.ready;
     if (snapshot !== undefined && !inFlight.installed) {
-      if (this.applying >= this.persisted) return false; // the snapshot is not durable yet
+      if (this.fullyApplied >= this.persisted) return false; // the snapshot is not durable yet
       machine.install(snapshot);
       inFlight.installed = true;
       if (machine.isBusy) return false;
@@ -161,8 +162,9 @@ export class ReadyPipeline {
     this.appending = 0;
     for (const { ready } of this.queue.slice(before, this.persisted)) {
       for (const message of ready.messagesAfterPersist) released.push(message);
-      const durable = ready.entries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex;
-      if (durable !== undefined) this.durableIndex = durable;
+      // Undefined for a Ready with neither entries nor a snapshot, which leaves the log unchanged.
+      const lastWritten = ready.entries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex;
+      if (lastWritten !== undefined) this.durableIndex = lastWritten;
     }
     // Readys that are already queued may replace the end of what has just become durable.
     for (const { ready } of this.queue.slice(this.persisted)) {
@@ -173,7 +175,7 @@ export class ReadyPipeline {
 
 /** Returns the last index of the existing log that a Ready leaves in place; Infinity if the Ready replaces nothing. */
 function lastIndexBefore({ snapshot, entries }: Ready): LogIndex {
-  if (snapshot !== undefined) return 0;
+  if (snapshot !== undefined) return 0; // a snapshot replaces the whole log
   const first = entries[0];
   return first === undefined ? Number.POSITIVE_INFINITY : first.index - 1;
 }

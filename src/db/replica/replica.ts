@@ -73,6 +73,7 @@ export class Replica {
   private now: number;
   /** The Raft messages that waited for an append to become durable, and may now be sent. */
   private released: Message[] = [];
+  /** Set by `flush`: the next append must write even if only the commit index has changed. */
   private isFlushDue = false;
   private freeBytes = Number.POSITIVE_INFINITY;
   private alarmListener: (command: AlarmCommand) => void = () => undefined;
@@ -218,6 +219,7 @@ export class Replica {
   peerConnected(peer: MemberId, version: number, now: number): void {
     this.now = now;
     this.writes.leaderMembership.versions.set(nodeIdOf(peer), version);
+    // Any new connection may come from a restarted process. Raft ignores this call if the peer is a voter.
     this.node.learnerRestarted(nodeIdOf(peer), now);
   }
 
@@ -671,6 +673,7 @@ export class Replica {
       applied: (command, result) => {
         outbox.watchersHaveResponses = true;
         this.leases.leader.applied(command, result, this.now);
+        // The result of a rejected command has no `type`.
         if ("type" in result && result.type === "members") outbox.membersChanged = true;
         if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
         if (command.type === "alarm" && !("refused" in result)) this.alarmListener(command);

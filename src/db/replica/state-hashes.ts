@@ -10,7 +10,7 @@ import type { LogIndex } from "../../raft/index.ts";
 import type { DeferredHash, Store } from "../mvcc/index.ts";
 
 const EVERY_ENTRIES = 100;
-const KEPT = 100;
+const HASHES_MAX = 100;
 
 export interface StateHash {
   readonly index: LogIndex;
@@ -27,7 +27,8 @@ export class StateHashes {
   applied(index: LogIndex, store: Store): void {
     if (index % EVERY_ENTRIES !== 0) return;
     this.recordCompleted();
-    if (this.waiting.length < KEPT) this.waiting.push({ index, deferred: store.deferHash() });
+    // If a long compaction has filled the queue, this index is skipped.
+    if (this.waiting.length < HASHES_MAX) this.waiting.push({ index, deferred: store.deferHash() });
   }
 
   /** Returns the recorded hashes, followed by the current hash unless a command or a compaction is in progress. */
@@ -49,7 +50,7 @@ export class StateHashes {
       if (deferred.hash === undefined) return;
       this.waiting.shift();
       this.recorded.push({ index, hash: deferred.hash });
-      if (this.recorded.length > KEPT) this.recorded.shift();
+      if (this.recorded.length > HASHES_MAX) this.recorded.shift();
     }
   }
 }

@@ -8,7 +8,8 @@ export type DiskFault = "log hangs" | "log is slow" | "store hangs";
 
 // The next four durations are measured in election timeouts.
 /**
- * The log lag that counts as a fault. It leaves time for a failed leadership transfer within three timeouts in total.
+ * The log lag that counts as a fault. It is short enough for the leader to resign within three election timeouts, even
+ * if a leadership transfer fails first.
  */
 const LOG_LAG_MAX = 1.5;
 /** The shortest wait for a store commit that can count as a fault. */
@@ -34,6 +35,7 @@ export class DiskHealth {
    */
   private runningMs = 0;
   private wasLeader = false;
+  /** The most recent fault, and the value of `runningMs` when it was last observed. */
   private lastFault: { readonly fault: DiskFault; readonly at: number } | undefined;
 
   constructor({ heartbeatIntervalMs, electionTimeoutMs }: Record<"heartbeatIntervalMs" | "electionTimeoutMs", number>) {
@@ -63,12 +65,12 @@ export class DiskHealth {
     // are equally slow.
     if (replica.role === "leader" && !this.wasLeader) this.store.tolerateWait(at);
     this.wasLeader = replica.role === "leader";
-    const log = this.log.observe(replica, at);
+    const logVerdict = this.log.observe(replica, at);
     const isStoreStalled = this.store.observe(store, at);
     // A hang is reported only while it lasts. For the FAULT_HOLD period after it, the log counts as slow.
-    if (log !== undefined) this.lastFault = { fault: "log is slow", at };
+    if (logVerdict !== undefined) this.lastFault = { fault: "log is slow", at };
     else if (isStoreStalled) this.lastFault = { fault: "store hangs", at };
     else if (this.lastFault !== undefined && at - this.lastFault.at > this.faultHoldMs) this.lastFault = undefined;
-    return log === "hung" ? "log hangs" : this.lastFault?.fault;
+    return logVerdict === "hung" ? "log hangs" : this.lastFault?.fault;
   }
 }

@@ -69,6 +69,7 @@ export class LogLag {
     if (timed === undefined) return undefined;
     const persistMs = now - timed.appendedAt;
     const sinceDurableMs = now - this.lastDurableAt;
+    // Negative if this entry was appended while the previous one was still being written.
     const idleMs = sinceDurableMs - persistMs;
     if (idleMs > this.memoryMs) this.lagMs = 0;
     // Commits can be slow while a follower is down, which hides a slow local disk from the ratio test. So a large

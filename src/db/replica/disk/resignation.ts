@@ -40,6 +40,7 @@ export function nextResignationStep({ fault, status, tried, isResting }: Resigna
   if (isHung && tried.length > 0) return { type: "step-down" };
   const to = successors.find((id) => !tried.includes(id));
   if (to !== undefined) return { type: "transfer", to };
+  // No candidate is left. If none was tried either, no voter is eligible yet, so wait for one.
   return { type: tried.length > 0 ? "give-up" : "stay" };
 }
 

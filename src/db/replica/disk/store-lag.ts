@@ -9,6 +9,7 @@
 
 const STALL_FACTOR = 3;
 
+/** The number of the store's commits that have reached the disk so far, and the number that are still waiting. */
 export interface StoreCommits {
   readonly flushedCommits: number;
   readonly unflushedCommits: number;

@@ -30,7 +30,7 @@ export interface ClockState extends ClockReading {
   readonly offsetMs: number;
 }
 
-/** A leader uses this as its newest reading, so that it never adopts the readings that it issued in its own term. */
+/** Later than any real reading. A leader stores it as `timeMs`, so that `reported` ignores its own readings. */
 const WHOLE_TERM_MS = Number.MAX_SAFE_INTEGER;
 
 export class ClusterClock {

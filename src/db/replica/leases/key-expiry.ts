@@ -48,9 +48,10 @@ export class KeyExpiry {
   }
 
   tick(now: number, appliedIndex: LogIndex): void {
-    const { size, lastOrphan } = this.context.watchable.store.keyLeases;
-    if (size === 0 || !this.leads) return;
+    const { size: keyLeaseCount, lastOrphan } = this.context.watchable.store.keyLeases;
+    if (keyLeaseCount === 0 || !this.leads) return;
     if (now >= this.nextReportAt) this.broadcastTime(now);
+    // If no sample is left, the last one was moved to `lastDueOrphan` by the loop below.
     const lastSampled = this.orphanSamples.at(-1)?.lastOrphan ?? this.lastDueOrphan;
     if (lastOrphan > lastSampled) this.orphanSamples.push({ at: now, lastOrphan });
     while (this.orphanSamples[0] !== undefined && now - this.orphanSamples[0].at >= this.context.limits.orphanLeaseMs) {
@@ -73,11 +74,11 @@ export class KeyExpiry {
     const { keyLeases } = watchable.store;
     const countMax = limits.leaseBatchSize;
     const timeMs = clock.timeAt(now);
-    const overdue = keyLeases.overdueAt(timeMs, ENTRIES_MAX * countMax).length;
+    const overdueCount = keyLeases.overdueAt(timeMs, ENTRIES_MAX * countMax).length;
     const allOrphans = keyLeases.orphansUpTo(this.lastDueOrphan, ENTRIES_MAX * countMax);
     // Each entry expires up to `countMax` overdue leases and up to `countMax` orphans.
-    for (let done = 0; done < Math.max(overdue, allOrphans.length); done += countMax) {
-      const orphans = allOrphans.slice(done, done + countMax);
+    for (let offset = 0; offset < Math.max(overdueCount, allOrphans.length); offset += countMax) {
+      const orphans = allOrphans.slice(offset, offset + countMax);
       if (!this.proposals.appendOwn({ type: "lease-expire", timeMs, countMax, orphans, by: "cluster" }, now)) return;
       this.lastIndex = node.lastIndex;
     }

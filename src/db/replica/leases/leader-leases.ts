@@ -81,6 +81,7 @@ export class LeaderLeases {
   private readonly actions: LeaseActions;
   /** The deadlines of ordinary leases. Defined while this replica leads in `term`, from `takeOver` on. */
   private clock: LeaseClock | undefined;
+  /** The term of the last `takeOver`; 0 before the first. */
   private term: Term = 0;
   private queue: QueuedRequest[] = [];
   /** When the last read-index round for lease requests began. */
@@ -163,6 +164,7 @@ export class LeaderLeases {
           this.clock.grant(lease.id, now + 1000 * this.effectiveTtlSeconds(lease));
         else this.clock.grant(lease.id, this.expiryOf(lease) ?? now);
       }
+      // Puts can grant leases, too. Only the ordinary ones are tracked here.
       for (const lease of this.actions.store().grantedLeases)
         if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.effectiveTtlSeconds(lease));
     }
@@ -179,6 +181,7 @@ export class LeaderLeases {
         return this.revoked(command.id);
       case "lease-checkpoint":
         for (const { id, remainingSeconds } of command.checkpoints) {
+          // A checkpoint of 0 clears an earlier one, and is never recorded in `inCheckpoint`.
           this.clearing.delete(id);
           if (remainingSeconds > 0) this.inCheckpoint.delete(id);
         }
@@ -374,6 +377,7 @@ export class LeaderLeases {
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
   ): LeaseTtl {
     const { id } = lease;
+    // The minimum TTL does not apply to a key lease.
     const ttlSeconds = lease.deadlineMs === undefined ? this.effectiveTtlSeconds(lease) : lease.ttlSeconds;
     if (action === "time-to-live") {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor(Math.max(0, expiresAt - now) / 1000) };
@@ -397,7 +401,7 @@ export class LeaderLeases {
     // being dropped, because the revocation that is already in the log may still be rejected.
     this.expired.sort((one, other) => Number(reused.has(one)) - Number(reused.has(other)));
     for (const id of this.expired.slice(0, freeSlots)) {
-      if (reused.has(id)) return;
+      if (reused.has(id)) return; // after the sort, only reused ids follow
       if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
       this.revocations.push(this.node.lastIndex);
@@ -420,9 +424,11 @@ export class LeaderLeases {
     }
     if (due.size === 0) return;
     const reused = reusedIds(this.node, appliedIndex);
+    // Each checkpoint records at least 1 s, because 0 means "no checkpoint", which would restore the full TTL.
     const checkpoints: LeaseCheckpoint[] = [];
     for (const { id, ttlSeconds } of due) {
       const expiresAt = clock.expiryOf(id);
+      // Skip a lease that is being revoked, and one whose whole TTL fits into one checkpoint interval.
       if (expiresAt === undefined || ttlSeconds * 1000 <= this.settings.checkpointMs) continue;
       if (reused.has(id)) this.postponed.push(id);
       else checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });

@@ -31,6 +31,7 @@ export class LeaseClock {
   ) {
     for (const lease of leases) {
       const { id, ttlSeconds, remainingSeconds } = lease;
+      // `remainingSeconds` is 0 if the lease has no checkpoint.
       const expiresAt = now + graceMs + 1000 * (remainingSeconds > 0 ? remainingSeconds : ttlSeconds);
       this.grant(id, Math.min(expiresAt, knownExpiry?.(lease) ?? expiresAt));
     }
@@ -77,7 +78,7 @@ export class LeaseClock {
       if (first === undefined || first.at > now) break;
       this.deadlines.pop();
       const expiresAt = this.expiresAt.get(first.lease);
-      if (expiresAt === undefined) continue;
+      if (expiresAt === undefined) continue; // the stale heap entry of a lease that is already gone
       if (expiresAt > now) {
         this.deadlines.push({ lease: first.lease, at: expiresAt });
       } else {

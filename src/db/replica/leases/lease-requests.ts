@@ -89,6 +89,7 @@ export class LeaseRequests {
     for (const each of pending) each.sentAt = now;
     const requests = pending.map(({ request }) => request);
     const { node: from, incarnation } = this.self;
+    // A leader queues its own requests directly. An undefined requester marks them as local.
     if (leader === from) this.leases.receive(undefined, requests, now);
     else this.outbox.messages.push({ type: "LeasesAsked", from, to: leader, incarnation, requests });
   }

@@ -59,6 +59,7 @@ export class Leases {
    */
   storeOpened(term: Term, now: number): void {
     const { size, latestTimeMs } = this.context.watchable.store.keyLeases;
+    // `latestTimeMs` is the newest cluster time that the store has recorded, or 0 if there is none.
     const hasUsedKeyTtls = size > 0 || latestTimeMs > 0;
     if (hasUsedKeyTtls) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
     this.overdueKeys.reached(term);

@@ -24,6 +24,8 @@ export class OverdueKeys {
     const unapplied = appliedIndex < node.lastIndex ? node.entries({ from: appliedIndex + 1, to: node.lastIndex }) : [];
     this.context = context;
     this.leases = leases;
+    // An entry that sets a TTL carries the cluster time. `unapplied` is undefined only if those entries were compacted,
+    // but a recovered store includes all compacted entries.
     const mayHaveTtls = keyLeases.size > 0 || (unapplied ?? []).some((entry) => timeOfEntry(entry) !== undefined);
     this.isWaitOver = leases === undefined && !mayHaveTtls;
   }
@@ -38,6 +40,7 @@ export class OverdueKeys {
     if (this.isWaitOver) return true;
     const { node, cluster, watchable } = this.context;
     const { phase } = watchable.store;
+    // The cluster time is reliable only after an entry of the current leader's term has been applied.
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
     if (this.reachedAt === undefined) return false;
     // The leases cannot be inspected in the middle of a long command or a snapshot installation.
@@ -47,9 +50,9 @@ export class OverdueKeys {
     return this.isWaitOver;
   }
 
-  private hasOverdueAt(at: number): boolean {
+  private hasOverdueAt(localTime: number): boolean {
     if (this.leases?.hasOverdue) return true;
     const { clock, watchable } = this.context;
-    return watchable.store.keyLeases.overdueAt(clock.timeAt(at), 1).length > 0;
+    return watchable.store.keyLeases.overdueAt(clock.timeAt(localTime), 1).length > 0;
   }
 }

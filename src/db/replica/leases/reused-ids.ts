@@ -16,6 +16,8 @@ export function reusedIds(node: RaftNode, appliedIndex: LogIndex): ReadonlySet<L
   const revoked = new Set<LeaseId>();
   const reused = new Set<LeaseId>();
   if (appliedIndex >= node.lastIndex) return reused;
+  // `entries` returns undefined for a compacted range. Unapplied entries are compacted only on a follower that is
+  // installing a snapshot, never on the leader that calls this.
   for (const entry of node.entries({ from: appliedIndex + 1, to: node.lastIndex }) ?? []) {
     if (entry.type !== "command") continue;
     // Decode only the entries that can affect the result.
@@ -40,6 +42,7 @@ function idsGrantedBy(command: MemberCommand): readonly LeaseId[] {
       return command.request.expiry === undefined ? [] : [command.request.expiry.lease];
     case "put":
     case "txn":
+      // A put with either duration may grant the lease that it names. As in etcd, id 0 stands for "no lease".
       return putsOf(command)
         .filter((put) => put.grantSeconds !== undefined || put.ttlSeconds !== undefined)
         .map((put) => put.lease ?? 0n);

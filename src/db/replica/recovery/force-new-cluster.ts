@@ -11,6 +11,7 @@ import { lastRecoveredIndex } from "./recover-store.ts";
 /** Returns a copy of the recovered log in which every entry is committed. */
 export function withAllCommitted(recovered: Recovered): Recovered {
   const { hardState } = recovered;
+  // A log without a hard state has never been written to, so there is nothing to commit.
   return hardState === undefined
     ? recovered
     : { ...recovered, hardState: { ...hardState, commitIndex: lastRecoveredIndex(recovered) } };

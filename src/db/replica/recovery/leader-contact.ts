@@ -18,6 +18,7 @@ export function leaderContactAt(options: ReplicaOptions, initial: InitialState, 
   for (const entry of initial.entries ?? []) {
     if (entry.type === "membership") known.push(...members(entry.membership));
   }
-  const isAlone = known.length > 0 && known.every((member) => member === id);
-  return isAlone ? now - electionTimeoutTicks * tickMs : now;
+  // A member that has just joined knows no membership yet, but is not alone.
+  const namesOnlySelf = known.length > 0 && known.every((member) => member === id);
+  return namesOnlySelf ? now - electionTimeoutTicks * tickMs : now;
 }

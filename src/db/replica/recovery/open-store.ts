@@ -23,7 +23,8 @@ export class StoreTooLargeError extends Error {
  * memory. Errors from Store.opening are passed on.
  */
 export function* openingStore(engine: Engine, capacityBytes = Number.POSITIVE_INFINITY): Steps<Store> {
-  const store = yield* Store.opening(engine, capacityBytes);
-  if (store instanceof Store) return store;
-  throw new StoreTooLargeError({ ...store, capacityBytes });
+  // For a store that does not fit, Store.opening returns only the amount of memory that it would need.
+  const storeOrSize = yield* Store.opening(engine, capacityBytes);
+  if (storeOrSize instanceof Store) return storeOrSize;
+  throw new StoreTooLargeError({ memoryBytes: storeOrSize.memoryBytes, capacityBytes });
 }

@@ -22,8 +22,8 @@ export interface RecordedMembership {
 export function recordedMembership({ store, initial }: RecoveredStore, log: RecoveredLog): RecordedMembership {
   const { entries, snapshot } = log.recovered;
   const membership = latestMembership(log);
-  const applied = new ClusterState(store, membership, log.firstMembers).members();
-  const members = new Map(applied.map(({ id, name, peerUrls }) => [id, { id, name, peerUrls }]));
+  const storedMembers = new ClusterState(store, membership, log.firstMembers).members();
+  const members = new Map(storedMembers.map(({ id, name, peerUrls }) => [id, { id, name, peerUrls }]));
   for (const entry of entries) {
     if (entry.type !== "command" || entry.index <= store.appliedIndex) continue;
     const command = decodeProposal(entry.command);
@@ -32,6 +32,7 @@ export function recordedMembership({ store, initial }: RecoveredStore, log: Reco
       for (const member of command.members) members.set(member.id, member);
     } else if (command.type === "member-add" || command.type === "member-update") {
       const { id, peerUrls } = command;
+      // These commands carry no name. As in etcd, a new member has an empty name until it has started.
       members.set(id, { id, name: members.get(id)?.name ?? "", peerUrls });
     }
   }
@@ -46,6 +47,6 @@ export function recordedMembership({ store, initial }: RecoveredStore, log: Reco
 
 /** The membership at the end of the log. */
 export function latestMembership({ recovered, firstMembers }: RecoveredLog): Membership {
-  const changed = recovered.entries.findLast((entry) => entry.type === "membership");
-  return changed?.membership ?? recovered.snapshot?.membership ?? firstMembership(firstMembers);
+  const lastChange = recovered.entries.findLast((entry) => entry.type === "membership");
+  return lastChange?.membership ?? recovered.snapshot?.membership ?? firstMembership(firstMembers);
 }

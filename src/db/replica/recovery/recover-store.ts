@@ -28,6 +28,7 @@ export function* recoveringStore({
   capacityBytes,
 }: Omit<ReplicaStorage, "wal">): Steps<RecoveredStore> {
   const ref = snapshotRefOf(recovered);
+  // Without a snapshot, the member still uses its first engine, which is created if it does not exist yet.
   const engine = ref?.engine ?? FIRST_ENGINE;
   const names = engines.list();
   if (ref !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
@@ -107,6 +108,7 @@ function checkedLastApplied(
   { engine, ref, recovered }: { engine: string; ref: SnapshotRef | undefined; recovered: Recovered },
 ): LogIndex {
   const lastIndex = lastRecoveredIndex(recovered);
+  // The snapshot records an index that the store had durably applied. Without a snapshot, nothing is guaranteed.
   const durableIndex = ref?.appliedIndex ?? 0;
   const { appliedIndex } = store;
   if (appliedIndex < durableIndex) {

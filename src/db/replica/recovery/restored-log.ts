@@ -27,6 +27,7 @@ export const RESTORED = { index: 1, term: 1 } as const;
 export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
   const { index, term } = RESTORED;
   const membership = firstMembership(firstMembers);
+  // Record in the store the cluster version that the restored data requires.
   const version = versionFor(new AuthState(store), store);
   new ClusterState(store, membership, firstMembers).apply({ type: "cluster-version", version });
   store.commit(index);

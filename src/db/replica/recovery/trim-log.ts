@@ -9,6 +9,7 @@ import type { RecoveredStore } from "./recover-store.ts";
  * were returned when `wal` was opened must have been performed.
  */
 export function* trimmingLog(id: NodeId, wal: Wal, { engine, store, initial }: RecoveredStore): Generator<Work> {
+  // This node only builds snapshots from the log. It never runs an election, so the seed is irrelevant.
   const node = new RaftNode({ id, seed: 0 }, initial);
   const state = encodeSnapshotRef({ engine, appliedIndex: store.appliedIndex });
   const last = Math.min(store.appliedIndex, node.lastApplied);

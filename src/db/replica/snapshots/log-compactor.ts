@@ -81,13 +81,14 @@ export class LogCompactor {
   /** Returns the work that saves the next snapshot, if one is due. Call `done` when the work has finished. */
   start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
     const { engine, durableIndex, freeBytes } = state;
-    const exceeded = this.limitExceededAfter(this.node.firstIndex - 1, freeBytes);
-    const index = this.target(state, { isLarge: exceeded !== undefined });
+    const exceededLimit = this.limitExceededAfter(this.node.firstIndex - 1, freeBytes);
+    const index = this.target(state, { isLarge: exceededLimit !== undefined });
     if (index === undefined || this.ticksUntilRetry > 0) return undefined;
     const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
     const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
     this.observer.savingSnapshot?.();
     const done = (): void => {
+      // Saving a snapshot is optional work, which a full disk skips instead of failing.
       const wasDiskFull = work.optional?.isSkipped;
       if (wasDiskFull) {
         this.ticksUntilRetry = RETRY_TICKS;
@@ -96,9 +97,9 @@ export class LogCompactor {
       }
       this.observer.savedSnapshot?.();
       this.savedIndex = index;
-      if (exceeded !== undefined) this.reportOverruns(index, exceeded);
+      if (exceededLimit !== undefined) this.reportOverruns(index, exceededLimit);
       // A follower may have become active again while the snapshot was being saved.
-      const isForced = exceeded !== undefined || this.mustDropFirstEntry(state);
+      const isForced = exceededLimit !== undefined || this.mustDropFirstEntry(state);
       const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
       this.node.compact({ index, state: ref, keepEntries });
     };
@@ -112,7 +113,7 @@ export class LogCompactor {
     const { durableIndex, freeBytes } = state;
     const { firstIndex, lastApplied } = this.node;
     const compactable = Math.min(durableIndex, lastApplied);
-    if (this.mustDropFirstEntry(state) && compactable >= 1) return 1;
+    if (this.mustDropFirstEntry(state) && compactable >= 1) return 1; // a snapshot of entry 1 alone
     const wanted = isLarge ? this.targetBySize(freeBytes) : this.targetByCount();
     if (wanted === undefined) return undefined;
     const index = Math.min(compactable, wanted);
@@ -153,12 +154,12 @@ export class LogCompactor {
    */
   private targetBySize(freeBytes: number): LogIndex {
     const { firstIndex, lastApplied } = this.node;
-    const kept = Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
-    const affordable = this.followers
+    const keptCount = Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
+    const affordableIndexes = this.followers
       .poll()
       .map((follower) => this.resumeIndexOf(follower))
       .filter((index) => index > this.savedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
-    return Math.min(lastApplied - kept, ...affordable);
+    return Math.min(lastApplied - keptCount, ...affordableIndexes);
   }
 
   /**

@@ -48,6 +48,7 @@ export class ReceiverSpace {
     if (this.isShort && stillLacksSpace) return false;
     this.shortage = undefined;
     this.transfer = { freeBytesAtStart: freeBytes, receivedBytes: 0 };
+    // An empty chunk fits exactly if RESERVE_BYTES are free. Otherwise `admitChunk` records the shortage.
     return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
   }
 

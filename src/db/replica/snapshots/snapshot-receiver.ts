@@ -149,7 +149,7 @@ export class SnapshotReceiver {
    * empty chunk, which Raft treats as a heartbeat.
    */
   adapt(message: InstallSnapshot): InstallSnapshot {
-    if (message.chunk.length === 0) return message;
+    if (message.chunk.length === 0) return message; // already a heartbeat: a SnapshotRef is never empty
     const { engine, appliedIndex, durableIndex } = this.ownStore();
     // A reserved store is about to replace the current one, so the current one can't be used then.
     if (durableIndex >= message.lastIncludedIndex && this.reserved.size === 0) {
@@ -160,8 +160,8 @@ export class SnapshotReceiver {
       return { ...message, chunk: NO_BYTES };
     }
     // A new leader may have applied less than its predecessor, whose store this member has accepted meanwhile.
-    const reserved = Array.from(this.reserved.values(), (store) => store.appliedIndex);
-    if (incoming.appliedIndex < Math.max(appliedIndex, ...reserved)) return { ...message, chunk: NO_BYTES };
+    const reservedIndexes = Array.from(this.reserved.values(), (store) => store.appliedIndex);
+    if (incoming.appliedIndex < Math.max(appliedIndex, ...reservedIndexes)) return { ...message, chunk: NO_BYTES };
     return withRef(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
   }
 
@@ -300,6 +300,7 @@ export class SnapshotReceiver {
    */
   private acknowledge(incoming: Incoming): void {
     if (!isDiskBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
+    // `respond` takes the header of the chunk that it answers, so `from` is the leader.
     const { leader: from, term, stream, acknowledged: nextSequence } = incoming;
     this.respond({ from, term, stream }, { nextSequence, state: incoming.state === "ready" ? "durable" : "receiving" });
   }

@@ -33,6 +33,7 @@ export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
 
 /** Returns an engine name whose number is higher than that of FIRST_ENGINE and of all `names`. */
 export function nextEngineName(names: readonly string[]): string {
+  // A name that is not of the form "store-N" counts as 0, and so has no effect.
   const numbers = names.map((name) => Number(NAME.exec(name)?.[1] ?? 0));
   return `store-${Math.max(1, ...numbers) + 1}`;
 }

@@ -39,6 +39,7 @@ export interface StoreStream {
 }
 
 interface Stream extends StoreStream {
+  /** The stream's id, which messages carry in their `stream` field. */
   readonly number: number;
   readonly term: Term;
   /** The chunks that were sent but not acknowledged. The first of them has the sequence number `acknowledged`. */
@@ -97,7 +98,7 @@ export class SnapshotSender {
    * Until the follower has the store, that message has no SnapshotRef and acts only as a heartbeat.
    */
   pass(message: InstallSnapshot): InstallSnapshot {
-    if (message.chunk.length === 0) return message; // already a heartbeat
+    if (message.chunk.length === 0) return message; // already a heartbeat: a SnapshotRef is never empty
     const stream = this.streamFor(message);
     if (stream.isDurable) return this.connectedToLog(message, stream);
     stream.held = message;
@@ -111,17 +112,17 @@ export class SnapshotSender {
       this.close(from);
       return;
     }
-    const arrived = nextSequence - stream.acknowledged;
-    if (arrived > 0) {
-      stream.inFlight.splice(0, arrived);
+    const newlyAcknowledged = nextSequence - stream.acknowledged;
+    if (newlyAcknowledged > 0) {
+      stream.inFlight.splice(0, newlyAcknowledged);
       stream.acknowledged = nextSequence;
       stream.staleResponses = 0;
     }
     // On a stream transport, a response without progress belongs to a probe, or to a chunk that followed a lost chunk.
-    if (arrived === 0) this.resendAfterGap(from, stream);
+    if (newlyAcknowledged === 0) this.resendAfterGap(from, stream);
     // A late duplicate of the first chunk makes the follower restart the transfer. The follower then asks for discarded
     // chunks, and the stream must time out.
-    stream.isOutOfSync = arrived < 0;
+    stream.isOutOfSync = newlyAcknowledged < 0;
     if (!stream.isOutOfSync) {
       stream.silentTicks = 0;
       stream.queuedTicks = 0;
@@ -165,6 +166,7 @@ export class SnapshotSender {
     const storeBridgesGap = message.lastIncludedIndex < compactedIndex && compactedIndex <= appliedIndex;
     if (!storeBridgesGap || message.term !== this.node.term) return message;
     const index = Math.min(appliedIndex, this.node.lastApplied);
+    // Only the snapshot's metadata is needed, so its state is left empty.
     const { lastIncludedIndex, lastIncludedTerm, membership } = this.node.snapshotAt({ index, state: NO_BYTES });
     return { ...message, lastIncludedIndex, lastIncludedTerm, membership };
   }
@@ -177,8 +179,8 @@ export class SnapshotSender {
 
   /** Returns the follower's stream. Starts a new one if there is none in this term whose store covers the snapshot. */
   private streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
-    const present = this.streams.get(to);
-    if (present?.term === this.node.term && present.appliedIndex >= lastIncludedIndex) return present;
+    const existing = this.streams.get(to);
+    if (existing?.term === this.node.term && existing.appliedIndex >= lastIncludedIndex) return existing;
     this.close(to);
     const { appliedIndex, chunks } = this.openStore();
     const stream: Stream = {
@@ -244,13 +246,13 @@ export class SnapshotSender {
   }
 
   private resend(to: NodeId, stream: Stream): void {
-    for (const at of stream.inFlight.keys()) this.send(to, stream, at);
+    for (const windowIndex of stream.inFlight.keys()) this.send(to, stream, windowIndex);
   }
 
-  private send(to: NodeId, stream: Stream, at: number): void {
-    const sent = stream.inFlight[at];
+  private send(to: NodeId, stream: Stream, windowIndex: number): void {
+    const sent = stream.inFlight[windowIndex];
     if (sent === undefined) return;
-    this.push(to, stream, { sequence: stream.acknowledged + at, ...sent });
+    this.push(to, stream, { sequence: stream.acknowledged + windowIndex, ...sent });
   }
 
   /** Sends an empty chunk, which makes the follower report its progress. */

@@ -1,4 +1,4 @@
-// Snapshots (§7): compaction of the log, and transfer of the store to followers that need compacted entries.
+// Snapshots (Raft paper §7): compaction of the log, and transfer of the store to followers that need compacted entries.
 import type { Wal } from "../../wal/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Engines } from "../engines.ts";
@@ -18,7 +18,9 @@ export class Snapshots {
     parts: {
       readonly wal: Wal;
       readonly engines: Engines;
+      /** Opens this member's store as a stream of chunks, for a follower. */
       readonly openStore: () => StoreStream;
+      /** Describes the store in use, as opposed to one that is being received. */
       readonly ownStore: () => OwnStore;
       readonly commitOwnStore: () => void;
     },

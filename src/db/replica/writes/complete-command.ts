@@ -10,7 +10,7 @@ const SET_BY_LEADER = 0;
 export function withLimits(command: MemberCommand, leaseSecondsMin: number): MemberCommand {
   switch (command.type) {
     case "txn":
-      return { visitsMax: TXN_VISITS_MAX, ...command };
+      return { visitsMax: TXN_VISITS_MAX, ...command }; // a limit that the command already has takes precedence
     case "lease-grant":
       return { ...command, ttlSeconds: Math.max(command.ttlSeconds, leaseSecondsMin) };
     default:

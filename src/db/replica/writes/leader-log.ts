@@ -85,13 +85,13 @@ export class LeaderLog {
    */
   appendForwarded({ from, term, incarnation, batch, proposals }: ProposalsForwarded, now: number): void {
     this.enterTerm(this.node.term);
-    const origin = `${from} ${incarnation}`;
-    const repeated = batch <= (this.lastBatch.get(origin) ?? 0);
+    const senderKey = `${from} ${incarnation}`;
+    const repeated = batch <= (this.lastBatch.get(senderKey) ?? 0);
     // A batch that arrives twice gets no second response.
     if (repeated && term === this.term) return;
     const leads = this.node.role === "leader" && term === this.term;
     if (leads) {
-      this.lastBatch.set(origin, batch);
+      this.lastBatch.set(senderKey, batch);
       this.acceptedIn.add(term);
     } else if (this.mayHaveAccepted(term)) {
       // This may be a copy of a batch that is in the log. The follower learns the outcome from the first entry of a
@@ -103,6 +103,7 @@ export class LeaderLog {
       let refused: RefusedBy | undefined = "not-leader";
       if (leads) refused = this.appendOne(from, bytes, now);
       if (refused === undefined) continue;
+      // If the bytes are too malformed to contain an id, the rejection cannot be reported.
       const id = proposalIdOf(bytes)?.number;
       if (id !== undefined) refusals.push({ id, reason: refused });
     }
@@ -123,6 +124,7 @@ export class LeaderLog {
   /** Appends a forwarded command. Returns the reason if it is rejected, and undefined on success. */
   private appendOne(origin: NodeId, bytes: Uint8Array, now: number): RefusedBy | undefined {
     const command = decodeProposal(bytes);
+    // Undecodable bytes have no rejection reason of their own, so they share that of an invalid membership change.
     if (command === undefined) return "invalid-change";
     const appended = this.appendFor(origin, { bytes, command }, now);
     return "refused" in appended ? appended.refused : undefined;
@@ -135,13 +137,13 @@ export class LeaderLog {
   ): Appended {
     const refused = this.rules.refusalOf(command) ?? this.refusedByRaft(changes);
     if (refused !== undefined) return { refused };
-    const first = this.node.propose(bytes, now);
-    if (!first.accepted) return { refused: reasonOf(first.reason) };
+    const commandResult = this.node.propose(bytes, now);
+    if (!commandResult.accepted) return { refused: reasonOf(commandResult.reason) };
     // Raft's entry takes effect when it is appended, and can't be rejected later. So if the user isn't root, only the
     // command is appended, and every member rejects it when it is applied.
-    if (this.authOf().refusalUnlessRoot(command.by) !== undefined) return { term: first.term };
-    const second = this.node.proposeMembership(changes, now);
-    return second.accepted ? { term: second.term } : { refused: reasonOf(second.reason) };
+    if (this.authOf().refusalUnlessRoot(command.by) !== undefined) return { term: commandResult.term };
+    const membershipResult = this.node.proposeMembership(changes, now);
+    return membershipResult.accepted ? { term: membershipResult.term } : { refused: reasonOf(membershipResult.reason) };
   }
 
   private refusedByRaft(changes: readonly MembershipChange[]): RefusedBy | undefined {

@@ -75,6 +75,7 @@ export class Proposals {
   /** Encodes a command and queues it for the leader. With `isSilent`, no outcome is reported. */
   enqueue(requested: MemberCommand, { isSilent = false } = {}): EnqueueResult {
     const { config, limits, cluster } = this.context;
+    // Adapt the command to the cluster version, so that every member can apply it.
     const command = commandAt(cluster().version, requested);
     if (command === undefined) return { refused: "unsupported-by-members" };
     const { number: id, bytes } = this.encode(command);
@@ -164,6 +165,7 @@ export class Proposals {
     if (incarnation !== this.context.self.incarnation) return;
     for (const { id, reason } of refusals) {
       const pending = this.pending.get(id);
+      // Skip a proposal that is no longer pending, or that was requeued or sent again after this batch.
       if (pending?.term !== term || pending.batch !== batch) continue;
       if (reason === "not-leader") this.requeue(pending);
       else this.refuse(pending, reason);
@@ -196,19 +198,19 @@ export class Proposals {
     const { self, node, outbox } = this.context;
     const { node: from, incarnation } = self;
     const { term } = node;
-    let at = 0;
-    while (at < waiting.length) {
+    let sentCount = 0;
+    while (sentCount < waiting.length) {
       const proposals: Uint8Array[] = [];
       const batch = ++this.lastBatch;
       let bytes = 0;
       while (bytes < FORWARDED_BYTES_MAX) {
-        const pending = waiting[at];
+        const pending = waiting[sentCount];
         if (pending === undefined) break;
         pending.term = term;
         pending.batch = batch;
         proposals.push(pending.bytes);
         bytes += pending.bytes.length;
-        at++;
+        sentCount++;
       }
       outbox.messages.push({ type: "ProposalsForwarded", from, to, term, incarnation, batch, proposals });
     }
