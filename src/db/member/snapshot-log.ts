@@ -5,6 +5,7 @@ import type { EventLog } from "./ports.ts";
 
 const ACTIVITIES = { send: "sending a snapshot to a follower", receive: "receiving a snapshot from the leader" };
 
+/** The name of each limit, and how to raise it. `catchUpOverrun` puts these in the middle of its warning. */
 const LIMIT_ADVICE: Readonly<Record<LogLimit["kind"], string>> = {
   size: "the size limit of the log in memory; raise --max-log-bytes on every member",
   memory:
@@ -37,7 +38,8 @@ export function withSnapshotLog(
       const key = keyOf(transfer);
       // Rate-limit the messages about retries: a transfer that the follower rejects is retried several times per
       // second.
-      const isLogged = !transfers.has(key) || repeats.admits(key, clock.now());
+      const isFirstAttempt = !transfers.has(key);
+      const isLogged = isFirstAttempt || repeats.admits(key, clock.now());
       transfers.set(key, { startedAt: clock.now(), isLogged });
       if (isLogged) log.info({ peer: transfer.peer }, `started ${ACTIVITIES[transfer.direction]}`);
     },

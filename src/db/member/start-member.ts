@@ -83,8 +83,10 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   // Notes are small local files. These two keep the TTLs of keys and leases running across a restart.
   const clockNote = new ClockNote(new Note(CLOCK_NOTE, storage.notes, log), clock);
   const lastTerm = storage.recovered.hardState?.currentTerm ?? 0;
+  // Only a member without peers and TCP ports has a `bootFile`, which holds the expiry times of its leases.
   const leaseNote = storage.bootFile && new LeaseNote({ file: storage.bootFile, clock, log }, lastTerm);
   // Briefly delays the increments of a busy counter, so that a compare-and-swap of that counter can succeed.
+  // The callback tells whether a command is authorized.
   const holds = new IncrementHolds(clock, (command) => replica.auth.checkAuthorization(command) === undefined);
   const replica: Replica = new Replica(
     {
@@ -233,6 +235,7 @@ function peerListener(
       observer.received?.(message);
       // A replica has forked if its committed log contradicts the leader's. It must not take part in Raft any more.
       if (replica.hasForked) return undefined;
+      // `fault` says why the replica has rejected the message, and is undefined for a valid message.
       const fault = loop.handle((now) => replica.receive(message, now));
       if (fault === undefined) availability.received(message);
       if (replica.hasForked) termination.unfit(() => storage.markForked());
@@ -240,8 +243,8 @@ function peerListener(
     },
     connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
     died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
-    // A member normally learns of its removal from the leader, through the log. It trusts a peer's report only if that
-    // is impossible, and then shuts down without recording the removal on disk.
+    // A member normally learns of its removal from the leader, through the log. It trusts a peer's report only if it
+    // has no leader, or has stopped because its files are missing. It then shuts down without recording the removal.
     removed() {
       if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },

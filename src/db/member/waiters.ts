@@ -10,6 +10,7 @@ interface Waiter<Value> {
 
 /** Tracks requests that wait for a result. All times are in ms on the monotonic clock. */
 export class Waiters<Value> {
+  /** In insertion order, which is oldest first. Unlike a Map's, its `delete` returns the removed value. */
   private readonly waiting = new TransientMap<number, Waiter<Value>>();
   private readonly timeoutMs: number;
 

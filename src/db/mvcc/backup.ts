@@ -29,6 +29,7 @@ const ORIGIN_BUCKET = "keelson";
  * not know that field, and would keep a stale deadline when they renew the lease or attach keys to it.
  */
 const DEADLINES_BUCKET = "leaseDeadlines";
+/** Upper bounds on the size of a row, for computing the file's size in advance. */
 const LEASE_ROW_BYTES_MAX = 48;
 const META_ROW_BYTES_MAX = 64;
 
@@ -154,9 +155,9 @@ function* withoutDeadlines(leases: Iterable<Row>): Generator<Row, void, undefine
  * Such a file has etcd's applied index, "consistent_index".
  */
 function leaseBucketOf(file: BoltFile): string {
-  const [first] = file.rows(DEADLINES_BUCKET);
+  const [firstDeadlineRow] = file.rows(DEADLINES_BUCKET);
   const isFromEtcd = [...file.rows("meta")].some(([name]) => textOf(name) === "consistent_index");
-  return first === undefined || isFromEtcd ? "lease" : DEADLINES_BUCKET;
+  return firstDeadlineRow === undefined || isFromEtcd ? "lease" : DEADLINES_BUCKET;
 }
 
 /**
@@ -167,11 +168,11 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
   const file = new BoltFile(read);
   let writes: Write[] = [];
   let bytes = 0;
-  let revision = 1;
+  let revision = 1; // that of an empty store; the "key" rows are in revision order, so the last has the highest
   for (const table of ["lease", "key"] as const) {
     for (const [key, value] of file.rows(table === "lease" ? leaseBucketOf(file) : table)) {
       if (table === "key") revision = checkedRevision(key, value);
-      if (value.length === 0) continue; // etcd's own --bump-revision adds a record without a key
+      if (value.length === 0) continue; // etcd's own --bump-revision adds an empty record, only for its revision
       writes.push({ table, key, value });
       bytes += key.length + value.length;
       if (bytes < COMMIT_BYTES) continue;
@@ -191,7 +192,7 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
 
 /** Returns the revision that `restoreBackup` would give the store. Reads and validates every key in the same way. */
 export function revisionIn(file: BoltFile): number {
-  let revision = 1;
+  let revision = 1; // that of an empty store; the "key" rows are in revision order, so the last has the highest
   for (const [key, value] of file.rows("key")) revision = checkedRevision(key, value);
   for (const [, compacted] of compactionsIn(file)) revision = Math.max(revision, compacted);
   return revision;

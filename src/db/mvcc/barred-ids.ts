@@ -39,6 +39,7 @@ export function isBar([key]: Row): boolean {
 export class BarredIds {
   private readonly buffer: WriteBuffer;
   private readonly byId = sortedBy<LeaseId, Bar>((a, b) => Number(a - b));
+  /** The same bars as a sorted set, earliest expiry first. */
   private readonly byEnd = sortedBy<Bar, undefined>((a, b) => a.untilMs - b.untilMs || Number(a.id - b.id));
 
   constructor(buffer: WriteBuffer) {
@@ -62,11 +63,11 @@ export class BarredIds {
   /** Bars `id` for at least `barMs` after the cluster's time `timeMs`. */
   add(id: LeaseId, { timeMs, barMs }: { readonly timeMs: number; readonly barMs: number }): void {
     for (let left = REMOVALS_MAX; left > 0; left--) {
-      const first = this.byEnd.minKey();
-      if (first === undefined || first.untilMs >= timeMs) break;
-      this.byEnd.delete(first);
-      this.byId.delete(first.id);
-      this.buffer.remove("meta", bytesOf(PREFIX + first.id));
+      const earliest = this.byEnd.minKey();
+      if (earliest === undefined || earliest.untilMs >= timeMs) break;
+      this.byEnd.delete(earliest);
+      this.byId.delete(earliest.id);
+      this.buffer.remove("meta", bytesOf(PREFIX + earliest.id));
     }
     const untilMs = Math.max(timeMs + barMs, this.byId.get(id)?.untilMs ?? 0);
     this.set({ id, untilMs });

@@ -33,6 +33,7 @@ export function checkDeleteRange({ key }: DeleteRangeRequest): Refused | undefin
 
 export function checkPut(request: PutRequest): Refused | undefined {
   const { key, value, lease = 0n, ignoreValue, ignoreLease } = request;
+  // A put can ask for a new lease in two ways: an ordinary one (`grantSeconds`), or one for its key (`ttlSeconds`).
   const ttlSeconds = request.grantSeconds ?? request.ttlSeconds;
   if (key.length === 0) return refuse("key-not-provided");
   if (ignoreValue === true && value.length > 0) return refuse("value-provided");
@@ -72,11 +73,11 @@ export function isReadOnly(request: TxnRequest): boolean {
 }
 
 function checkLists({ compare, success, failure }: TxnRequest, operationsMax: number): Refused | undefined {
-  const operations = Math.max(compare.length, success.length, failure.length);
-  if (operations > operationsMax) return refuse("too-many-operations");
+  const longestList = Math.max(compare.length, success.length, failure.length);
+  if (longestList > operationsMax) return refuse("too-many-operations");
   if (compare.some(({ key }) => key.length === 0)) return refuse("key-not-provided");
   for (const op of [...success, ...failure]) {
-    const refused = checkOperation(op, operationsMax - operations);
+    const refused = checkOperation(op, operationsMax - longestList);
     if (refused !== undefined) return refused;
   }
   return undefined;
@@ -164,8 +165,8 @@ function mayEitherKeepDeleted({ success, failure }: TxnRequest, deleted: KeyInte
   const before = deleted.length;
   if (mayKeepDeleted(success, deleted)) return true;
   // Set the success branch's deletions aside while the failure branch is checked.
-  const bySuccess = deleted.splice(before);
+  const deletedBySuccess = deleted.splice(before);
   if (mayKeepDeleted(failure, deleted)) return true;
-  for (const range of bySuccess) deleted.push(range);
+  for (const range of deletedBySuccess) deleted.push(range);
   return false;
 }

@@ -19,6 +19,7 @@ import { newScan, type StoreState, writeNumber } from "./store-state.ts";
  * Returns a refusal if `revision` is already compacted or in the future.
  */
 export function startCompaction(state: StoreState, revision: number): Refused | undefined {
+  // `compactRevision` is -1 before the first compaction, but revision 0 is rejected even then.
   if (revision <= Math.max(state.compactRevision, 0)) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
   state.compactRevision = revision;
@@ -56,7 +57,7 @@ export function continueCompaction(state: StoreState, chunkSize: number, counts 
   // index, but whose records are not deleted yet.
   let { revision, from, dropped } = state.compaction;
   // A scan that has visited no key yet can skip ahead to the newest compaction revision.
-  const isStarting = from === "";
+  const isStarting = from === ""; // no key is empty, so only a new scan has this value
   if (isStarting && !hasReaderBelow(state, state.compactRevision)) revision = state.compactRevision;
   if (dropped.length === 0 && from !== undefined) {
     const chunk = state.index.compact(revision, { from, chunkSize });
@@ -79,7 +80,7 @@ export function continueCompaction(state: StoreState, chunkSize: number, counts 
 function deleteRecord({ buffer, pendingHashes }: StoreState, record: Dropped): void {
   const checksumBefore = buffer.checksum;
   buffer.remove("key", revisionKey(record, record.tombstone ? "tombstone" : "put"));
-  const rowChecksum = checksumBefore - buffer.checksum;
+  const rowChecksum = checksumBefore - buffer.checksum; // the buffer's checksum is the sum over all rows
   for (const pending of pendingHashes) pending.rowDeleted(record, rowChecksum);
 }
 

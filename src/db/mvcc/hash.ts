@@ -19,6 +19,7 @@ export interface HashKv {
   readonly hashRevision: number;
 }
 
+/** As a start, "\0" is the lowest possible key. As an end, it is etcd's notation for "no upper bound". */
 const EVERY_KEY = keyInterval(bytesOf("\0"), bytesOf("\0"));
 /** The number of keys to visit between two checks of the step budget. */
 const VISITED_KEYS = 1000;
@@ -59,20 +60,21 @@ function* isAnyAlive({ index }: StoreState, revision: number, budget: StepBudget
 
 function* hashRecords(
   state: StoreState,
-  at: { readonly hashRevision: number; readonly compactRevision: number; readonly seenAt: number },
+  revisions: { readonly hashRevision: number; readonly compactRevision: number; readonly seenAt: number },
   budget: StepBudget,
 ): Steps<number | Refused> {
-  const to = revisionKey({ main: at.hashRevision + 1, sub: 0 });
+  const to = revisionKey({ main: revisions.hashRevision + 1, sub: 0 });
   let hash = crc32c(bytesOf("key"));
   for (let from: Uint8Array | undefined = NO_BYTES; from !== undefined; ) {
     if (state.isReplaced) return refuse("store-replaced");
     const rows: Iterable<Row> = state.buffer.range("key", { from, to });
     from = undefined; // this is the last step, unless its budget runs out
-    for (const [row, record] of rows) {
-      if (isHashed(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
+    for (const [rowKey, record] of rows) {
+      if (isHashed(state, [rowKey, record], revisions))
+        hash = crc32c(record, { before: crc32c(rowKey, { before: hash }) });
       if (budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) {
         // The table may change while we yield, so the next step opens a new iterator just after this row.
-        from = concatBytes([row, new Uint8Array(1)]);
+        from = concatBytes([rowKey, new Uint8Array(1)]);
         break;
       }
     }
@@ -84,13 +86,13 @@ function* hashRecords(
 /** Returns whether a record is hashed: it is newer than the compaction, or is its key's version at `seenAt`. */
 function isHashed(
   { index }: StoreState,
-  [row, record]: Row,
+  [rowKey, record]: Row,
   { compactRevision, seenAt }: { readonly compactRevision: number; readonly seenAt: number },
 ): boolean {
-  const at = revisionOf(row);
-  if (at.main > compactRevision) return true;
+  const written = revisionOf(rowKey);
+  if (written.main > compactRevision) return true;
   const seen = index.at(textOf(decodeKeyValue(record).key), seenAt);
-  return seen?.main === at.main && seen.sub === at.sub;
+  return seen?.main === written.main && seen.sub === written.sub;
 }
 
 /** Rows that track a store's own progress. They may differ between members with equal data. */

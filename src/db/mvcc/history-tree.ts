@@ -70,7 +70,7 @@ class TreeNode implements Summary {
     }
   }
 
-  /** The lowest key in this subtree. */
+  /** The lowest key in this subtree, or "" for the root of an empty tree. */
   get key(): KeyText {
     return this.keys[0] ?? "";
   }
@@ -107,7 +107,7 @@ export class HistoryTree {
     }
     while (level.length > 1) level = parentsOf(level);
     const tree = new HistoryTree();
-    tree.root = level[0] ?? tree.root;
+    tree.root = level[0] ?? tree.root; // without any histories, the empty root stays
     return tree;
   }
 
@@ -173,6 +173,7 @@ function insert(node: TreeNode, history: KeyHistory): TreeNode[] | undefined {
     if (halves !== undefined) node.splice(at, 1, ...halves);
     else keys[at] = child.key;
   } else {
+    // `node` is a leaf. The new key goes after `child`, unless it is the leaf's lowest key or the tree is empty.
     const place = child !== undefined && child.key < history.key ? at + 1 : at;
     children.splice(place, 0, history);
     keys.splice(place, 0, history.key);
@@ -228,8 +229,8 @@ function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | 
     const child = children[at] as Child;
     if (child instanceof TreeNode) {
       const childEndsInRange = endsInRange || at < last;
-      const next = walkBelow(child, walk, childEndsInRange);
-      if (next !== undefined) return next;
+      const resumeAt = walkBelow(child, walk, childEndsInRange);
+      if (resumeAt !== undefined) return resumeAt;
       continue;
     }
     // Only the first and the last child can lie outside the range.

@@ -43,7 +43,8 @@ export class IndexLoader {
   /** Adds the next record. Returns the index's own copy of the key, as KeyIndex.put does. */
   restore(key: KeyText, revision: Revision, record: "tombstone" | PutNumbers): KeyText {
     const history = this.historyOf(key);
-    // If the key is not live, its preceding records may have been compacted. The `restore` methods allow for that.
+    // If the key is not live, its preceding records may have been compacted. KeyHistory's `restore` and
+    // `restoreTombstone` allow for that.
     if (record === "tombstone") {
       if (history.isLive) history.tombstone(revision);
       else history.restoreTombstone(revision);
@@ -152,16 +153,16 @@ class Partition {
     return slots;
   }
 
-  /** Returns the position of `key` in `histories`. A new key is inserted into the table with the position `free`. */
-  private findOrInsert(slots: Uint16Array, key: KeyText, free: number): number {
-    assert(free < POSITION_MASK, "a full partition is split");
+  /** Returns the position of `key` in `histories`. A new key is inserted into the table with `newPosition`. */
+  private findOrInsert(slots: Uint16Array, key: KeyText, newPosition: number): number {
+    assert(newPosition < POSITION_MASK, "a full partition is split");
     const hash = hashOf(key);
     const tag = hash & ~POSITION_MASK;
     for (let at = hash & POSITION_MASK; ; at = (at + 1) & POSITION_MASK) {
       const slot = slots[at] as number;
       if (slot === 0) {
-        slots[at] = tag | (free + 1);
-        return free;
+        slots[at] = tag | (newPosition + 1);
+        return newPosition;
       }
       const position = (slot & POSITION_MASK) - 1;
       if ((slot & ~POSITION_MASK) === tag && this.histories[position]?.key === key) return position;

@@ -81,9 +81,9 @@ export class KeyHistory {
     return main === this.main && sub === this.sub;
   }
 
-  /** Returns whether a compaction at `at` leaves the key in the index, whether or not it has run yet. */
-  outlives(at: number): boolean {
-    return this.isLive || (!this.isEmpty && this.main >= at);
+  /** Returns whether a compaction at `revision` leaves the key in the index, whether or not it has run yet. */
+  outlives(revision: number): boolean {
+    return this.isLive || (!this.isEmpty && this.main >= revision);
   }
 
   put(revision: Revision, recordBytes: number): void {
@@ -108,22 +108,22 @@ export class KeyHistory {
     this.add(revision, DELETION);
   }
 
-  existsAt(at: number): boolean {
-    return this.main <= at ? this.isLive : this.at(at) !== undefined;
+  existsAt(revision: number): boolean {
+    return this.main <= revision ? this.isLive : this.at(revision) !== undefined;
   }
 
-  /** The version that a reader at main revision `at` sees. */
-  at(at: number): Version | undefined {
+  /** The version that a reader at the main revision `revision` sees. */
+  at(revision: number): Version | undefined {
     const { key } = this;
-    if (this.main <= at) {
+    if (this.main <= revision) {
       if (!this.isLive) return undefined;
       const { main, sub, created: createRevision, version, recordBytes } = this;
       return { key, main, sub, createRevision, version, recordBytes };
     }
     const older = this.older ?? [];
-    const change = endOfRevision(older, at) - WIDTH; // the offset of the last change up to `at`; negative if none
-    const field = (place: number): number => older[change + place] ?? 0;
-    if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
+    const offset = endOfRevision(older, revision) - WIDTH; // of the last change up to `revision`; negative if none
+    const field = (fieldOffset: number): number => older[offset + fieldOffset] ?? 0;
+    if (offset < 0 || field(VERSION) === TOMBSTONE) return undefined;
     const main = field(MAIN);
     const sub = field(SUB);
     return { key, main, sub, createRevision: field(CREATED), version: field(VERSION), recordBytes: 0 };
@@ -137,22 +137,22 @@ export class KeyHistory {
   compact(at: number, dropped: Dropped[]): void {
     if (this.older === undefined && this.outlives(at)) return; // the only change is kept
     const changes = (this.older ?? []).concat(this.main, this.sub, this.created, this.version);
-    const kept = firstKept(changes, at);
-    let deletedAt = 0;
-    for (let change = 0; change < kept; change += WIDTH) {
-      const main = changes[change + MAIN] ?? 0;
-      const tombstone = changes[change + VERSION] === TOMBSTONE;
-      if (tombstone) deletedAt = main;
+    const keptOffset = firstKeptOffset(changes, at);
+    let lastDeletedAt = 0;
+    for (let offset = 0; offset < keptOffset; offset += WIDTH) {
+      const main = changes[offset + MAIN] ?? 0;
+      const tombstone = changes[offset + VERSION] === TOMBSTONE;
+      if (tombstone) lastDeletedAt = main;
       // A put is obsolete from the key's next change on. But a compaction at exactly a tombstone's revision keeps the
       // tombstone and everything after it, so those changes are obsolete one revision later at the earliest.
-      const supersededAt = tombstone ? main : (changes[change + WIDTH + MAIN] ?? 0);
-      const obsoleteAt = Math.max(supersededAt, deletedAt + 1);
-      dropped.push({ main, sub: changes[change + SUB] ?? 0, tombstone, obsoleteAt });
+      const supersededAt = tombstone ? main : (changes[offset + WIDTH + MAIN] ?? 0);
+      const obsoleteAt = Math.max(supersededAt, lastDeletedAt + 1);
+      dropped.push({ main, sub: changes[offset + SUB] ?? 0, tombstone, obsoleteAt });
     }
-    if (kept === 0) return; // nothing was dropped
-    if (kept === changes.length) this.main = 0; // every change was dropped
+    if (keptOffset === 0) return; // nothing was dropped
+    if (keptOffset === changes.length) this.main = 0; // every change was dropped
     const newestOffset = changes.length - WIDTH; // that change is stored in the fields, not in `older`
-    this.older = kept < newestOffset ? changes.slice(kept, newestOffset) : undefined;
+    this.older = keptOffset < newestOffset ? changes.slice(keptOffset, newestOffset) : undefined;
   }
 
   private add({ main, sub }: Revision, { created, version, recordBytes }: PutNumbers): void {
@@ -184,14 +184,14 @@ function endOfRevision(changes: readonly number[], main: number): number {
   return low * WIDTH;
 }
 
-/** The offset of the first change that a compaction at `at` keeps. */
-function firstKept(changes: readonly number[], at: number): number {
+/** The offset of the first change that a compaction at revision `at` keeps. */
+function firstKeptOffset(changes: readonly number[], at: number): number {
   const end = endOfRevision(changes, at);
   // A tombstone at exactly `at` is kept for watchers.
   for (let change = endOfRevision(changes, at - 1); change < end; change += WIDTH) {
     if (changes[change + VERSION] === TOMBSTONE) return change;
   }
   if (end === 0) return 0; // all changes are above `at`
-  const newest = end - WIDTH; // the change that a read at `at` sees
-  return changes[newest + VERSION] === TOMBSTONE ? end : newest;
+  const visibleOffset = end - WIDTH; // the change that a read at `at` sees
+  return changes[visibleOffset + VERSION] === TOMBSTONE ? end : visibleOffset;
 }

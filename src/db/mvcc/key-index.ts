@@ -30,6 +30,7 @@ export function keyInterval(key: Uint8Array, rangeEnd: Uint8Array | undefined): 
 
 /** Returns a range as a half-open interval, also if it is a single key, so that ranges can be compared. */
 export function spanOf({ from, to }: KeyInterval): { readonly from: KeyText; readonly end: KeyText } {
+  // Appending a zero byte gives the next possible key, so that the interval of a single key holds no other.
   return { from, end: to ?? `${from}\0` };
 }
 
@@ -81,7 +82,7 @@ export class KeyIndex {
     this.keyBytes = keyBytes;
   }
 
-  /** How many keys exist now. */
+  /** How many keys exist now. After `release` has emptied the tree, how many existed until then. */
   get liveKeys(): number {
     return this.histories.summary.liveKeys + this.releasedKeys;
   }

@@ -67,7 +67,7 @@ export class KeyLeases {
   delete(lease: KeyLease): void {
     this.byId.delete(lease.id);
     this.byDeadline.delete(lease);
-    this.orphans.delete(lease.orphan);
+    this.orphans.delete(lease.orphan); // does nothing if the lease is not an orphan
   }
 
   markOrphan(lease: KeyLease): void {

@@ -25,6 +25,7 @@ export interface LeaseTtl {
   readonly grantedSeconds: number;
 }
 
+/** An ordinary lease with its keys. An id that has no HeldLease belongs to a key lease, or to no lease at all. */
 interface HeldLease {
   lease: Lease;
   /** The keys that are deleted with the lease. They are sorted, so that they can be checked against key ranges. */
@@ -109,6 +110,7 @@ export class Lessor {
    * still being applied are left out. Later changes don't affect the result, so it can be read in steps.
    */
   ids(): Iterable<LeaseId> {
+    // A put that grants a lease also attaches its key, so `leaseBeforeTxn` has an entry for it until `endTxn`.
     const isTxnInProgress = this.leaseBeforeTxn.size > 0;
     const hidden = new Set(isTxnInProgress ? this.granted.map(({ id }) => id) : []);
     return idsOf([...this.leasesById.keys()], this.keyLeases.all(), hidden);
@@ -194,12 +196,13 @@ export class Lessor {
     { id, ttlSeconds, deadlineMs }: Omit<KeyLease, "key" | "orphan">,
     { replacesLease = false }: Pick<PutRequest, "replacesLease">,
   ): LeaseId {
-    const before = replacesLease ? undefined : this.keyLeases.get(this.leaseOf(key));
-    const lease = { id: before?.id ?? id, ttlSeconds, deadlineMs, key: before?.key ?? key, orphan: 0 };
-    this.keyLeases.set(lease, before);
-    if (before === undefined) this.granted.push(lease);
+    const existing = replacesLease ? undefined : this.keyLeases.get(this.leaseOf(key));
+    // `existing.key` equals `key`, but is the copy that is shared with the index, which saves memory.
+    const lease = { id: existing?.id ?? id, ttlSeconds, deadlineMs, key: existing?.key ?? key, orphan: 0 };
+    this.keyLeases.set(lease, existing);
+    if (existing === undefined) this.granted.push(lease);
     const write = { table: "lease", key: leaseKey(lease.id), value: encodeLease(asLease(lease)) } as const;
-    const previousRow = before === undefined ? undefined : encodeLease(asLease(before));
+    const previousRow = existing === undefined ? undefined : encodeLease(asLease(existing));
     this.buffer.change(write, previousRow);
     return lease.id;
   }
@@ -215,7 +218,7 @@ export class Lessor {
       return;
     }
     const held = this.leasesById.get(id);
-    if (held === undefined) return; // it was revoked meanwhile
+    if (held === undefined) return; // it was revoked meanwhile, or is a key lease, which needs no checkpoint
     held.lease = { ...held.lease, remainingSeconds };
     this.buffer.put("lease", leaseKey(id), encodeLease(held.lease));
   }
@@ -236,11 +239,11 @@ export class Lessor {
 
   /** Detaches `key` from its current lease, and attaches it to the lease `id`, unless `id` is 0n. */
   attach(key: KeyText, id: LeaseId): void {
-    const before = this.leaseOf(key);
-    if (before === id) return;
-    this.leaseBeforeTxn.setIfNotPresent(key, before);
-    this.leasesById.get(before)?.keys.delete(key);
-    const previousKeyLease = before === 0n ? undefined : this.keyLeases.get(before);
+    const previousId = this.leaseOf(key);
+    if (previousId === id) return;
+    this.leaseBeforeTxn.setIfNotPresent(key, previousId);
+    this.leasesById.get(previousId)?.keys.delete(key);
+    const previousKeyLease = previousId === 0n ? undefined : this.keyLeases.get(previousId);
     if (previousKeyLease !== undefined) this.keyLeases.markOrphan(previousKeyLease);
     if (id === 0n) {
       this.leaseByKey.delete(key);

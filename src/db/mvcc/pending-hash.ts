@@ -34,6 +34,7 @@ export class PendingHash implements DeferredHash {
 
   /** Accounts for a row that a scan has deleted. */
   rowDeleted({ obsoleteAt }: Dropped, rowChecksum: number): void {
+    // The sum is kept modulo 2^32.
     if (obsoleteAt <= this.compactRevision) this.checksum = (this.checksum - rowChecksum) >>> 0;
   }
 

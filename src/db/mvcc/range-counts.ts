@@ -51,12 +51,12 @@ export class RangeCounts {
     if (from >= to || from.length + to.length > BOUNDS_BYTES_MAX) return yield* this.counting(page, budget);
     const cacheKey = `${at} ${to}`;
     // Without a cached page, start from the empty range at `to`.
-    const last = this.pages.get(cacheKey) ?? { from: to, count: 0 };
+    const previous = this.pages.get(cacheKey) ?? { from: to, count: 0 };
     const count =
-      from < last.from
-        ? last.count + (yield* this.counting({ from, to: last.from, at }, budget))
-        : last.count - (yield* this.counting({ from: last.from, to: from, at }, budget));
-    this.pages.delete(cacheKey);
+      from < previous.from
+        ? previous.count + (yield* this.counting({ from, to: previous.from, at }, budget))
+        : previous.count - (yield* this.counting({ from: previous.from, to: from, at }, budget));
+    this.pages.delete(cacheKey); // so that `set` moves it to the end, as the most recently used
     const [oldest] = this.pages.keys();
     if (oldest !== undefined && this.pages.size >= CACHED_READS_MAX) this.pages.delete(oldest);
     this.pages.set(cacheKey, { from, count });

@@ -188,6 +188,7 @@ export class RangeCursor {
   ): readonly Item[] | Refused {
     const { isReplaced, compactRevision, openReads } = this.state;
     if (isReplaced) return refuse("store-replaced");
+    // A compaction keeps the records of an open read, so only a cursor that was released can have lost them.
     if (this.at < compactRevision && !openReads.has(this)) return refuse("compacted");
     if (this.position === this.found.length) this.findMore();
     const items: Item[] = [];
@@ -226,7 +227,8 @@ export class RangeCursor {
       return yield* sortInSteps(versions, (a, b) => sign * compareVersions(a, b, sortTarget), budget);
     const kvs: StoredKeyValue[] = [];
     for (const version of versions) {
-      if (this.state.isReplaced) return []; // a snapshot has replaced the store, so its engine may be closed
+      // After a snapshot has replaced the store, its engine may be closed. `next` and `executeRange` then refuse.
+      if (this.state.isReplaced) return [];
       kvs.push(this.read(version));
       if (budget.spend(COST.readRecord)) yield;
     }
@@ -287,7 +289,7 @@ export function* executeRange(
 function versionsNeeded(request: RangeRequest): number {
   const { countOnly = false, limit = 0 } = request;
   if (countOnly) return 0;
-  if (limit > 0 && !sortsAll(request)) return limit + 1; // the extra version decides `more`
+  if (limit > 0 && !needsAllKeys(request)) return limit + 1; // the extra version decides `more`
   return Number.POSITIVE_INFINITY;
 }
 
@@ -300,7 +302,7 @@ function isInOrderOfKeys(request: RangeRequest): boolean {
  * Whether all keys must be collected before the limit is applied. As in etcd, that is not the case for a sort target
  * without a sort order: such a request sorts only the keys within the limit.
  */
-function sortsAll(request: RangeRequest): boolean {
+function needsAllKeys(request: RangeRequest): boolean {
   if (isInOrderOfKeys(request)) return false;
   const { sortOrder = "none" } = request;
   return sortOrder !== "none" || hasFilter(request);
@@ -308,6 +310,7 @@ function sortsAll(request: RangeRequest): boolean {
 
 function compareVersions(a: Version, b: Version, target: Exclude<SortTarget, "key" | "value">): number {
   if (target === "version") return a.version - b.version;
+  // A version's `main` is its mod revision.
   return target === "create" ? a.createRevision - b.createRevision : a.main - b.main;
 }
 
@@ -316,11 +319,11 @@ function hasFilter(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-function passesFilters({ main, createRevision }: Version, request: RangeRequest): boolean {
+function passesFilters({ main: modRevision, createRevision }: Version, request: RangeRequest): boolean {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   return (
-    (maxModRevision === 0 || main <= maxModRevision) &&
-    (minModRevision === 0 || main >= minModRevision) &&
+    (maxModRevision === 0 || modRevision <= maxModRevision) &&
+    (minModRevision === 0 || modRevision >= minModRevision) &&
     (maxCreateRevision === 0 || createRevision <= maxCreateRevision) &&
     (minCreateRevision === 0 || createRevision >= minCreateRevision)
   );

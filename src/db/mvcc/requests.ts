@@ -6,7 +6,7 @@ import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 
 export type SortTarget = "key" | "version" | "create" | "mod" | "value";
 
-/** Reads one key, or with `rangeEnd` a range: see keyInterval. */
+/** Reads one key, or with `rangeEnd` a range: see `keyInterval` in key-index.ts. */
 export interface RangeRequest {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
@@ -238,6 +238,6 @@ export interface KeyEvent {
 /** What a command did: its result, and the changes of its revision, in order. */
 export interface Applied {
   readonly result: CommandResult | Refused;
-  /** Empty if there are more than EVENTS_MAX: watchers then read them from the history. */
+  /** Empty if there are more than EVENTS_MAX (write-txn.ts): watchers then read them from the history. */
   readonly events: readonly KeyEvent[];
 }

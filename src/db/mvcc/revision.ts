@@ -20,14 +20,14 @@ const TWO_TO_32 = 2 ** 32;
 /**
  * Allocates revision keys from shared buffers. The keys are short-lived: they last for one lookup, or until a commit.
  */
-const keys = new Slab();
+const slab = new Slab();
 
 /**
  * Encodes a revision as `main` (8 bytes), "_" and `sub` (8 bytes), followed by "t" for a tombstone. The numbers are
  * big-endian, so the keys sort in revision order.
  */
 export function revisionKey({ main, sub }: Revision, change: "put" | "tombstone" = "put"): Uint8Array {
-  const key = keys.allocate(change === "tombstone" ? REVISION_BYTES + 1 : REVISION_BYTES);
+  const key = slab.allocate(change === "tombstone" ? REVISION_BYTES + 1 : REVISION_BYTES);
   writeUint64(key, 0, main);
   key[8] = SEPARATOR;
   writeUint64(key, 9, sub);

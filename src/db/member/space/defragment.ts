@@ -12,7 +12,7 @@ import type { DiskSpace } from "./disk-space.ts";
 import { type SpaceParts, usedShare } from "./parts.ts";
 import { isDefragmentationDue } from "./pressure.ts";
 
-/** "keeldfrg" in ASCII. */
+/** The id of the lease that serves as the lock: "keeldfrg" in ASCII. */
 const DEFRAGMENTATION_LEASE = 0x6b65_656c_6466_7267n;
 const LEASE_SECONDS = 30;
 const RENEW_MS = 5000;
@@ -69,10 +69,13 @@ export function canReclaimDiskSpace(
 function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {
   const { store } = member.watchable;
   if (member.leader === NO_LEADER || member.isCatchingUp || member.replica.alarms().length > 0) return false;
-  if (usedShare(member) > USED_SHARE_MAX || store.lease(DEFRAGMENTATION_LEASE) !== undefined) return false;
+  if (usedShare(member) > USED_SHARE_MAX) return false;
+  const isLockTaken = store.lease(DEFRAGMENTATION_LEASE) !== undefined;
+  if (isLockTaken) return false;
   const sizes = { ...engines.sizes(), quotaBytes: config.quotaBytes };
   // Check the sizes alone first, because querying the free space can block if the disk hangs.
   if (!isDefragmentationDue({ ...sizes, freeBytes: Number.POSITIVE_INFINITY })) return false;
+  // Engines without a `freeBytes` method have unlimited space.
   return isDefragmentationDue({ ...sizes, freeBytes: engines.freeBytes?.() ?? Number.POSITIVE_INFINITY });
 }
 

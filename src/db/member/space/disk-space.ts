@@ -51,6 +51,7 @@ export class DiskSpace {
   private unmeasuredBytes = 0;
   /** Whether the store had no unflushed writes and no running compaction at the last measurement. */
   private wasSettled = true;
+  /** Whether `reserveFor` is holding back all writes. */
   private isReserved = false;
   private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appendedBytes: 0, appliedIndex: -1 };
 
@@ -91,9 +92,9 @@ export class DiskSpace {
   isBusy(bytes: number): boolean {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
-    const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
+    const hasUnmeasuredChanges = this.unmeasuredBytes > 0 || !this.wasSettled;
     const mightNotFit = WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.guaranteedBytes;
-    return isPending && mightNotFit && this.isAlone;
+    return hasUnmeasuredChanges && mightNotFit && this.isAlone;
   }
 
   /** Accounts for a write that was allowed to proceed, until the next measurement includes it. */

@@ -7,6 +7,7 @@ import type { ReplicatedMember } from "../replicated-member.ts";
 
 export interface SpaceParts {
   readonly member: ReplicatedMember;
+  /** The same replica as `member.replica`, with the methods that change its state. */
   readonly replica: Pick<Replica, "setDiskSpace" | "commitSoon" | "onAlarmCommand">;
   readonly config: MemberConfig;
   readonly clock: Clock;

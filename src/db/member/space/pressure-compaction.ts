@@ -31,14 +31,15 @@ export class PressureCompaction {
   private heldBytes = 0;
   private isProposing = false;
   /** The lowest usage, from 0 to 1, since the log was replayed or the last deep compaction (see below) finished. */
-  private lowest = 0;
+  private lowestUsage = 0;
   /**
    * A compaction counts as deep if it reaches this revision, which every compaction under pressure does. Only a deep
-   * compaction delays the next compaction under pressure and resets `lowest`. Otherwise a client that keeps requesting
-   * small compactions would prevent compaction under pressure forever.
+   * compaction delays the next compaction under pressure and resets `lowestUsage`. Otherwise a client that keeps
+   * requesting small compactions would prevent compaction under pressure forever. The initial value makes the first
+   * `check` treat the newly opened store as if it had just had a deep compaction.
    */
   private deepRevision = Number.NEGATIVE_INFINITY;
-  /** The revision of a deep compaction whose scan hasn't finished. */
+  /** The revision of a deep compaction that is still deleting records. */
   private awaitedRevision: number | undefined;
   /** The store's revision after the log replay at startup, or Infinity until the replay has finished. */
   private openedRevision = Number.POSITIVE_INFINITY;
@@ -82,7 +83,7 @@ export class PressureCompaction {
     // The store is outdated while the member catches up, and while a snapshot replaces it.
     if (member.isCatchingUp || store.phase === "replaced") return;
     const used = Math.max(usedShare(member), this.disk.used);
-    this.openedRevision = Math.min(this.openedRevision, store.revision);
+    this.openedRevision = Math.min(this.openedRevision, store.revision); // changes only the first time
     if (store.compactRevision >= this.deepRevision) {
       // Wait until the deep compaction has finished, and take the usage that remains as the new baseline.
       this.awaitedRevision ??= store.compactRevision;
@@ -90,9 +91,9 @@ export class PressureCompaction {
       this.awaitedRevision = undefined;
       // With a usage of 0, this is the smallest compaction that this class would propose.
       this.deepRevision = Math.max(revisionToCompact(store, 0), store.compactRevision + 1);
-      this.lowest = used;
+      this.lowestUsage = used;
     }
-    this.lowest = Math.min(this.lowest, used);
+    this.lowestUsage = Math.min(this.lowestUsage, used);
     this.compactIfDue(used, { isAlarmed });
   }
 
@@ -110,7 +111,7 @@ export class PressureCompaction {
     const isInUse = this.hasWriters || store.revision > this.openedRevision;
     const isUrgent = hasBlockedWrite || (isAlarmed && isInUse);
     const isLeader = member.leader === member.memberId;
-    if (!isUrgent && !isCompactionDue({ used, lowest: this.lowest, isLeader })) return;
+    if (!isUrgent && !isCompactionDue({ used, lowest: this.lowestUsage, isLeader })) return;
     // Treating a nearly full disk as completely full drops as much history as the rules allow.
     const assumedUsage = isUrgent && this.disk.isShort ? 1 : used;
     void this.compact(revisionToCompact(store, assumedUsage), used);
@@ -127,7 +128,7 @@ export class PressureCompaction {
       this.disk.admitted(bytes);
       return true;
     }
-    if (bytes >= this.parts.config.quotaBytes) return true;
+    if (bytes >= this.parts.config.quotaBytes) return true; // it can never fit
     const maySpaceBeFreed = space.expectsRoom || canReclaimDiskSpace(this.parts, this.disk);
     return !maySpaceBeFreed;
   }
@@ -164,7 +165,7 @@ export class PressureCompaction {
         "compacted the oldest history, because the quota, the memory or the disk was filling up",
       );
       observer.repaired?.("compaction");
-      void member.compacted(); // runs the scan at full speed
+      void member.compacted(); // called for its side effect: the records are then deleted at full speed
     } catch (error) {
       if (!signal.aborted) log.warn({ revision, error: messageOf(error) }, "cannot compact the revision history");
       await sleep(clock, RETRY_MS, signal);

@@ -30,6 +30,8 @@ const UNUSED_BYTES_MIN = 64 * 1024 * 1024;
  */
 const UNUSED_SHARE_MIN = 2 / 3;
 
+/** Normally, a defragmentation must leave this much free for the log while it copies. */
+const LOG_RESERVE_BYTES = 64 * 1024 * 1024;
 /** On a nearly full disk, a defragmentation must reclaim this much, and must leave this much free while it copies. */
 const SHORT_BYTES_MIN = 4 * 1024 * 1024;
 /** The disk space that is budgeted for the copy, as a multiple of the bytes in use. */
@@ -48,6 +50,7 @@ interface Pressure {
  */
 export function isCompactionDue({ used, lowest, isLeader }: Pressure): boolean {
   const threshold = Math.max(THRESHOLD_MIN, nextThreshold(lowest));
+  // `used > lowest` matters only for a store that has stayed completely full, whose threshold cannot rise any further.
   return used > lowest && used >= (isLeader ? threshold : nextThreshold(threshold));
 }
 
@@ -103,5 +106,5 @@ export function isDefragmentationDue({ bytesOnDisk, bytesInUse, freeBytes, quota
   if (isShort)
     return unusedBytes >= SHORT_BYTES_MIN && freeBytes >= COPY_FACTOR.nearlyFull * bytesInUse + SHORT_BYTES_MIN;
   const unusedBytesMin = Math.max(UNUSED_SHARE_MIN * bytesOnDisk, Math.min(UNUSED_BYTES_MIN, quotaBytes / 4));
-  return unusedBytes >= unusedBytesMin && freeBytes >= COPY_FACTOR.normal * bytesInUse + UNUSED_BYTES_MIN;
+  return unusedBytes >= unusedBytesMin && freeBytes >= COPY_FACTOR.normal * bytesInUse + LOG_RESERVE_BYTES;
 }

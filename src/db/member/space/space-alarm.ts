@@ -78,6 +78,7 @@ export class SpaceAlarm {
     if (member.isCatchingUp || member.watchable.store.phase === "replaced") return false;
     const isFull = !this.hasRoom();
     this.inferUnknownOrigins();
+    // Forget the rejected write once it would fit and all NOSPACE alarms have ended.
     if (!isFull && this.refusedBytes > 0 && this.alarmedMembers().length === 0) {
       this.refusedBytes = 0;
       this.save();
@@ -91,6 +92,7 @@ export class SpaceAlarm {
   private inferUnknownOrigins(): void {
     const unknown = this.managedMembers().filter((id) => !this.origins.has(idText(id)));
     if (unknown.length === 0) return;
+    // Here the store counts as full if it has rejected a write, or has no room for the largest allowed request.
     const isFull = this.refusedBytes > 0 || !this.hasRoom(this.capped(this.parts.config.requestBytesMax));
     if (!isFull) return;
     for (const id of unknown) this.origins.set(idText(id), "member");

@@ -11,6 +11,7 @@ import { SpaceAlarm } from "./space-alarm.ts";
 
 export class SpaceKeeper implements WriteGate {
   private readonly alarm: SpaceAlarm;
+  /** Undefined if compaction under pressure is off. Disarming the alarm is then the only task. */
   private readonly compaction: PressureCompaction | undefined;
   private readonly stopping = new AbortController();
 
@@ -43,6 +44,7 @@ export class SpaceKeeper implements WriteGate {
   turnEnded({ storeReplaced }: Effects): void {
     if (this.stopping.signal.aborted) return;
     if (storeReplaced) this.alarm.storeReplaced();
+    // `check` disarms the alarm if it can, and returns true if this member must free space first.
     const isAlarmed = this.alarm.check();
     this.compaction?.check({ isAlarmed });
   }

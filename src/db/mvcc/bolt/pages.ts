@@ -81,32 +81,33 @@ export function branchPage(number: number, children: readonly Child[]): Uint8Arr
   const bytes = children.reduce((sum, { key }) => sum + ELEMENT_BYTES + key.length, PAGE_HEAD_BYTES);
   const page = startPage(number, { flags: BRANCH, count: children.length, pages: pagesOf(bytes) });
   const fields = new DataView(page.buffer);
-  let at = PAGE_HEAD_BYTES + children.length * ELEMENT_BYTES;
+  let keyOffset = PAGE_HEAD_BYTES + children.length * ELEMENT_BYTES;
   for (const [index, child] of children.entries()) {
-    const element = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
-    fields.setUint32(element, at - element, true);
-    fields.setUint32(element + 4, child.key.length, true);
-    fields.setBigUint64(element + 8, BigInt(child.page), true);
-    page.set(child.key, at);
-    at += child.key.length;
+    const elementOffset = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+    fields.setUint32(elementOffset, keyOffset - elementOffset, true);
+    fields.setUint32(elementOffset + 4, child.key.length, true);
+    fields.setBigUint64(elementOffset + 8, BigInt(child.page), true);
+    page.set(child.key, keyOffset);
+    keyOffset += child.key.length;
   }
   return page;
 }
 
-function rowsPage(number: number, rows: readonly Row[], flags: number): Uint8Array {
+/** Encodes a leaf page. `rowFlags` is IS_BUCKET if the rows are buckets, and 0 if they are plain data. */
+function rowsPage(number: number, rows: readonly Row[], rowFlags: number): Uint8Array {
   const bytes = rows.reduce((sum, row) => sum + rowBytes(row), PAGE_HEAD_BYTES);
   const page = startPage(number, { flags: LEAF, count: rows.length, pages: pagesOf(bytes) });
   const fields = new DataView(page.buffer);
-  let at = PAGE_HEAD_BYTES + rows.length * ELEMENT_BYTES;
+  let keyOffset = PAGE_HEAD_BYTES + rows.length * ELEMENT_BYTES;
   for (const [index, [key, value]] of rows.entries()) {
-    const element = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
-    fields.setUint32(element, flags, true);
-    fields.setUint32(element + 4, at - element, true);
-    fields.setUint32(element + 8, key.length, true);
-    fields.setUint32(element + 12, value.length, true);
-    page.set(key, at);
-    page.set(value, at + key.length);
-    at += key.length + value.length;
+    const elementOffset = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+    fields.setUint32(elementOffset, rowFlags, true);
+    fields.setUint32(elementOffset + 4, keyOffset - elementOffset, true);
+    fields.setUint32(elementOffset + 8, key.length, true);
+    fields.setUint32(elementOffset + 12, value.length, true);
+    page.set(key, keyOffset);
+    page.set(value, keyOffset + key.length);
+    keyOffset += key.length + value.length;
   }
   return page;
 }

@@ -78,13 +78,13 @@ export class BoltFile {
   private *elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
     if (page.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
     const fields = viewOf(page);
-    const flags = fields.getUint16(8, true);
+    const pageType = fields.getUint16(8, true);
     const count = fields.getUint16(10, true);
-    if (flags !== LEAF && flags !== BRANCH) throw new BoltError(`a page of the tree is of type ${flags}`);
+    if (pageType !== LEAF && pageType !== BRANCH) throw new BoltError(`a page of the tree is of type ${pageType}`);
     for (let index = 0; index < count; index++) {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
       if (at + ELEMENT_BYTES > page.length) throw new BoltError("a page is cut short");
-      if (flags === LEAF) yield leafElement(page, at);
+      if (pageType === LEAF) yield leafElement(page, at);
       else yield* this.elements(this.page(numberAt(page, at + 8)), depth + 1);
     }
   }
@@ -109,10 +109,10 @@ function leafElement(page: Uint8Array, at: number): Element {
 function newestMeta(read: ReadFile): Meta {
   const first = metaAt(read, 0);
   // The second page's offset is the page size. If the first page is damaged, try every size.
-  const sizes = first === undefined ? pageSizes() : [first.pageBytes];
-  const metas = [first, ...sizes.map((size) => metaAt(read, size))].filter((meta) => meta !== undefined);
+  const offsets = first === undefined ? pageSizes() : [first.pageBytes];
+  const metas = [first, ...offsets.map((offset) => metaAt(read, offset))].filter((meta) => meta !== undefined);
   const [newest] = metas.sort((a, b) => (a.transaction < b.transaction ? 1 : -1));
-  if (newest === undefined) throw new BoltError("it does not begin as one");
+  if (newest === undefined) throw new BoltError("it does not begin as one"); // that is, as a bbolt file
   return newest;
 }
 

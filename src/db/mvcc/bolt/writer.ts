@@ -23,7 +23,7 @@ const LEAF_BYTES = 65_536;
  * A full leaf must also be at least this many times as long as its first key. Branch pages repeat that key, so this
  * keeps the branches small compared with the leaves.
  */
-const LEAF_KEYS = 64;
+const LEAF_TO_KEY_RATIO = 64;
 const META_PAGES = 2;
 /** With keys up to this length, a branch fits one page. Only names of users and roles can be longer. */
 const SHORT_KEY_BYTES = 64;
@@ -74,15 +74,15 @@ export function* writeBolt(
 }
 
 /**
- * Yields the pages of one bucket, numbered from `next`: first the leaves, then each level of branches up to the root.
- * Returns the root's page number and the next unused page number.
+ * Yields the pages of one bucket, numbered from `firstPage`: first the leaves, then each level of branches up to the
+ * root. Returns the root's page number and the next unused page number.
  */
 function* writeTree(
   rows: Iterable<Row>,
-  next: number,
+  firstPage: number,
 ): Generator<Uint8Array, { readonly root: number; readonly next: number }, undefined> {
   let level: Child[] = [];
-  let nextPage = next;
+  let nextPage = firstPage;
   for (const leaf of runs(rows, rowBytes, isLeafFull)) {
     // Copy the key, because it shares a buffer with other rows. Keeping those buffers would retain half of the store.
     level.push({ key: new Uint8Array(firstKeyOf(leaf)), page: nextPage });
@@ -103,11 +103,12 @@ function* writeTree(
     }
     level = above;
   }
-  return { root: level[0]?.page ?? next, next: nextPage };
+  // Even an empty bucket has one leaf, so `level` now holds exactly the root.
+  return { root: level[0]?.page ?? firstPage, next: nextPage };
 }
 
 function isLeafFull(rows: readonly Row[], bytes: number): boolean {
-  return bytes >= LEAF_BYTES && bytes >= LEAF_KEYS * firstKeyOf(rows).length;
+  return bytes >= LEAF_BYTES && bytes >= LEAF_TO_KEY_RATIO * firstKeyOf(rows).length;
 }
 
 function firstKeyOf([first]: readonly Row[]): Uint8Array {
@@ -124,7 +125,7 @@ function* runs<Item>(
 ): Generator<readonly Item[], void, undefined> {
   let run: Item[] = [];
   let bytes = 0;
-  let count = 0;
+  let fullRuns = 0;
   for (const item of items) {
     run.push(item);
     bytes += bytesOf(item);
@@ -132,7 +133,7 @@ function* runs<Item>(
     yield run;
     run = [];
     bytes = 0;
-    count++;
+    fullRuns++;
   }
-  if (run.length > 0 || count === 0) yield run;
+  if (run.length > 0 || fullRuns === 0) yield run;
 }
