@@ -106,7 +106,7 @@ export class CourseReplica {
     const isFirstStart = restored?.hardState === undefined;
     this.#quietUntil = isFirstStart ? now + settings.quietMs : now;
     this.#search = new LeaderSearch(settings, new Prng(`${seed}/${id}/search`));
-    this.#search.begin(this.#quietUntil);
+    this.#search.begin(this.#quietUntil); // no leader is known yet, so look for one as soon as the quiet period ends
   }
 
   /** Sends hello, from which the simulator learns this replica's port. */
@@ -131,7 +131,8 @@ export class CourseReplica {
     this.#node.tick(now);
     this.#pingLeader(now);
     if (this.#search.isElectionDue(now)) this.#campaign(now);
-    if (this.#node.lease) this.#retryHeld(now);
+    const holdsLeaderLease = this.#node.lease;
+    if (holdsLeaderLease) this.#retryHeld(now);
     else this.#redirectOverdue(now);
     this.#processReadys(now);
   }
@@ -195,7 +196,7 @@ export class CourseReplica {
    */
   #serve(request: RequestDatagram, now: number): void {
     const { src: client, MID, type, key } = request;
-    if (!this.#waiting.has(MID)) return;
+    if (!this.#waiting.has(MID)) return; // it was served or redirected while the read index was pending
     // A get must not return the value of a put that is still unanswered. The get stays queued, and a tick retries it.
     if (type === "get" && this.#answers.isOpen(key)) return;
     this.#waiting.remove(MID);
@@ -222,7 +223,8 @@ export class CourseReplica {
    */
   #campaign(now: number): void {
     this.#node.campaign(now);
-    if (this.#node.role !== "follower") this.#search.electionBegan(now, { clientsWait: !this.#waiting.isEmpty });
+    const hasElectionBegun = this.#node.role !== "follower";
+    if (hasElectionBegun) this.#search.electionBegan(now, { clientsWait: !this.#waiting.isEmpty });
   }
 
   #searchLeader(now: number): void {
@@ -252,7 +254,8 @@ export class CourseReplica {
   #redirectOverdue(now: number): void {
     const [mostSilent] = this.#bySilence;
     if (mostSilent === undefined) return;
-    const overdue = this.#waiting.takeSince(now - this.#settings.handOverMs);
+    const latestOverdueArrival = now - this.#settings.handOverMs;
+    const overdue = this.#waiting.takeSince(latestOverdueArrival);
     this.#redirect(overdue, mostSilent);
   }
 
@@ -263,6 +266,7 @@ export class CourseReplica {
     this.#quietUntil = now;
     this.#bySilence = [...this.#bySilence.filter((id) => id !== from), from];
     if (message !== undefined) this.#node.step(message, now);
+    // Update the term before merging the sender's record of answered puts, so that its report counts for the new term.
     this.#answers.follow(this.#node, now);
     this.#answers.hear(from, answered);
     // A candidate with a shorter log won't get our vote. It suspects the leader, so check, and campaign if necessary.
@@ -286,7 +290,7 @@ export class CourseReplica {
   #beginToLead(now: number): void {
     this.#ledTerm = this.#node.term;
     this.#search.end();
-    this.#readCallbacks.clear();
+    this.#readCallbacks.clear(); // they belong to an earlier term
     for (const request of this.#waiting.list()) this.#serveWhenConfirmed(request, now);
   }
 
@@ -385,6 +389,6 @@ export class CourseReplica {
 /** Whether a datagram is a well-formed get or put. */
 function isClientRequest(message: JsonObject): message is JsonObject & RequestDatagram {
   const { type, src, MID, key, value } = message;
-  const named = typeof src === "string" && typeof MID === "string" && typeof key === "string";
-  return named && (type === "get" || (type === "put" && typeof value === "string"));
+  const hasCommonFields = typeof src === "string" && typeof MID === "string" && typeof key === "string";
+  return hasCommonFields && (type === "get" || (type === "put" && typeof value === "string"));
 }

@@ -12,6 +12,7 @@ const standardOutput = 1;
 export class DebugLog {
   /** The file descriptor of the full log, or undefined if that log is disabled. */
   readonly #descriptor: number | undefined;
+  /** Whether to print a line of JSON to standard output whenever the Raft state changes. */
   readonly #traces: boolean;
   #lastRoleLine = "";
   #lastStateLine = "";

@@ -21,9 +21,9 @@ interface Arguments {
 main();
 
 function main(): void {
-  const args = parseArguments(process.argv.slice(2));
-  if (typeof args === "string") fail(args);
-  const { port, id, others } = args;
+  const argsOrError = parseArguments(process.argv.slice(2));
+  if (typeof argsOrError === "string") fail(argsOrError);
+  const { port, id, others } = argsOrError;
   try {
     run({ port, id, others });
   } catch (error) {

@@ -130,4 +130,5 @@ const decoders: { readonly [type in Message["type"]]?: Readonly<Record<string, D
   ReadIndexRequest: { term: count, context: text },
   ReadIndexResponse: { term: count, context: text, readIndex: count },
 };
+/** `decoders` as a map from each message type to its [field name, decoder] pairs. */
 const fieldsOf = new Map(Object.entries(decoders).map(([type, fields]) => [type, Object.entries(fields)]));

@@ -30,9 +30,9 @@ export class StateFile {
     const path = join(directory, "state.jsonl");
     this.restored = load(path);
     // Each start rewrites the file without a torn line and without replaced entries.
-    const fresh = `${path}.new`;
-    writeFileSync(fresh, `${[header, ...encode(this.restored)].join("\n")}\n`);
-    renameSync(fresh, path);
+    const temporaryPath = `${path}.new`;
+    writeFileSync(temporaryPath, `${[header, ...encode(this.restored)].join("\n")}\n`);
+    renameSync(temporaryPath, path);
     this.#descriptor = openSync(path, "a");
   }
 
@@ -73,11 +73,13 @@ function load(path: string): DurableState {
 
 /** Applies the changes of one line to the state. New entries replace the log from their first index on. */
 function append(state: DurableState, { entries: added = [], ...rest }: DurableState): DurableState {
-  let kept = state.entries ?? [];
+  let keptEntries = state.entries ?? [];
   const [firstAdded] = added;
-  if (firstAdded !== undefined) kept = kept.filter(({ index }) => index < firstAdded.index);
-  const entries = [...kept, ...added];
-  if (entries.some(({ index }, at) => index !== 1 + at)) throw new TypeError("entries are missing");
+  if (firstAdded !== undefined) keptEntries = keptEntries.filter(({ index }) => index < firstAdded.index);
+  const entries = [...keptEntries, ...added];
+  // The log is never compacted, so its indexes must count up from 1.
+  const hasGap = entries.some(({ index }, position) => index !== position + 1);
+  if (hasGap) throw new TypeError("entries are missing");
   return { ...state, ...rest, entries };
 }
 

@@ -15,6 +15,7 @@ export function machineClockMs(): number {
 /** Delivers a replica's ticks: one by one while a client waits (`isUrgent`), and otherwise in batches. */
 export class Ticks {
   readonly #replica: CourseReplica;
+  /** Called after each batch of ticks, to send the messages that they have produced. */
   readonly #afterTicks: () => void;
   #timer: NodeJS.Timeout | undefined;
   /** The number of ticks that the pending timer will deliver, or 0 if no timer is pending. */

@@ -13,7 +13,7 @@ export class WaitingRequests {
   readonly #byMID = new Map<string, { readonly request: RequestDatagram; readonly since: number }>();
   /** The MIDs of all requests that this replica has ever received. */
   readonly #received = new Set<string>();
-  #lastAt = Number.NEGATIVE_INFINITY;
+  #lastArrivalAt = Number.NEGATIVE_INFINITY;
   #gapMs = initialGapMs;
 
   /** The recent average interval between requests, ms. */
@@ -25,9 +25,9 @@ export class WaitingRequests {
   add(request: RequestDatagram, now: number): boolean {
     if (this.#received.has(request.MID)) return false;
     this.#received.add(request.MID);
-    const latestGapMs = Math.min(now - this.#lastAt, gapMsMax);
+    const latestGapMs = Math.min(now - this.#lastArrivalAt, gapMsMax);
     this.#gapMs += (latestGapMs - this.#gapMs) * sampleWeight;
-    this.#lastAt = now;
+    this.#lastArrivalAt = now;
     this.addAgain(request, now);
     return true;
   }

@@ -22,7 +22,7 @@ import { type ClusterHealth, replacementObstacle } from "./repair.ts";
 /** The cluster version from which all members understand the requests of --initial-cluster-state=auto. */
 export const JOIN_VERSION = 4;
 
-const SURPLUS =
+const SURPLUS_REASON =
   "this member was removed, and --cluster-size other voters answer. It joins when one of them is gone; if it isn't needed, stop it";
 
 export interface JoinRequest extends Peer {
@@ -145,7 +145,7 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
     // A full cluster rejects a machine that it had given up on and that has come back. It still admits a new machine,
     // which may be meant to replace a running voter.
     const isReturning = request.wasRemoved || formerId !== undefined;
-    if (view.isFull && !isLearner && isReturning) return { type: "refused", reason: SURPLUS, isSurplus: true };
+    if (view.isFull && !isLearner && isReturning) return { type: "refused", reason: SURPLUS_REASON, isSurplus: true };
     if (replica.clusterVersion < JOIN_VERSION)
       return refuse(
         `the cluster has version ${replica.clusterVersion}, and joining needs ${JOIN_VERSION}; start and upgrade all its members, or use keelson member add`,
@@ -156,6 +156,7 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   if (isConnected(id)) return refuse(`member ${hex(id)} has these peer URLs, and is running`);
   if (isUnused(urlOwner, replica.voters()))
     return { type: "commit", command: { type: "member-publish", id, name, clientUrls: [] }, admits: id };
+  // The id is used, so it must be removed first. A request that names another id is outdated (see `replaces`).
   if (id !== request.replaces) return refuse(`member ${hex(id)} has these peer URLs`);
   return { type: "commit", command: { type: "member-remove", id, by: "cluster" } };
 }

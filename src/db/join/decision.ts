@@ -139,9 +139,10 @@ function decideBootstrap(self: Self, answers: readonly PeerAnswer[]): RoundResul
     { id, peerUrls },
     ...seeds.map(({ peer, report }) => ({ id: report.id, peerUrls: peer.peerUrls })),
   ];
-  // Two URLs that lead to one process would give it two votes.
   const seen = [...new Set(firstMembers.map((member) => member.id))].sort((a, b) => (a < b ? -1 : 1));
-  if (seen.length < firstMembers.length) return { decision: wait("unconfirmed", seeds), seen: [] };
+  // Two URLs that lead to one process would give it two votes.
+  const hasDuplicateId = seen.length < firstMembers.length;
+  if (hasDuplicateId) return { decision: wait("unconfirmed", seeds), seen: [] };
   const unconfirmed = seeds.filter(({ report }) => report.seen.join() !== seen.join());
   if (unconfirmed.length > 0) return { decision: wait("unconfirmed", unconfirmed), seen };
   return { decision: { type: "begin", clusterId: clusterIdOf(firstMembers), firstMembers, isLate: false }, seen };
@@ -157,15 +158,16 @@ function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAn
     if (resumption !== undefined) return resumption;
   }
   const members = membersAmong(answers);
-  const own = members.filter(({ report }) => isSameEpoch(report, former));
+  const sameEpoch = members.filter(({ report }) => isSameEpoch(report, former));
   if (former.forked) {
     // A forked member rejoins only after an operator has removed it from the cluster.
-    const leaders = own.filter(({ report }) => report.isLeader);
+    const leaders = sameEpoch.filter(({ report }) => report.isLeader);
     const isListed = leaders.some(({ report }) => report.members.some(({ id }) => id === former.memberId));
-    return leaders.length === 0 || isListed ? wait("forked", []) : askLeader(self, leaders);
+    const isKnownRemoved = leaders.length > 0 && !isListed;
+    return isKnownRemoved ? askLeader(self, leaders) : wait("forked", []);
   }
-  if (own.length === 0 && members.length > 0) return wait("other-epoch", members);
-  if (own.some(({ report }) => report.isLeader)) return askLeader(self, own);
+  if (sameEpoch.length === 0 && members.length > 0) return wait("other-epoch", members);
+  if (sameEpoch.some(({ report }) => report.isLeader)) return askLeader(self, sameEpoch);
   return wait(former.moved === undefined ? "no-leader" : "moved", answers);
 }
 
@@ -178,6 +180,7 @@ function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDec
   if (listing !== undefined) {
     const { clusterId, epoch, members } = listing.report;
     const cluster = epoch === undefined ? { clusterId } : { clusterId, epoch };
+    // The cluster id is derived from the initial members' ids, so other members would yield another id.
     const hasInitialMembership = clusterIdOf(members) === clusterId;
     return hasInitialMembership
       ? { type: "begin", ...cluster, firstMembers: members, isLate: true }
@@ -207,10 +210,11 @@ function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision 
   let request: JoinRequest & { readonly clusterId: bigint } = { clusterId, name, peerUrls, isLearner, replaces };
   if (epoch !== undefined) request = { ...request, epoch };
   if (formerId !== undefined) request = { ...request, formerId };
-  const usedId = formerId ?? replaces;
-  const hasCorruptAlarm = leader.report.corrupt?.some((id) => id === usedId);
+  // Our previous id is the one in our data or, failing that, the one that the cluster lists at our URL.
+  const previousId = formerId ?? replaces;
+  const hasCorruptAlarm = leader.report.corrupt?.some((id) => id === previousId);
   const isCorrupt = self.former?.unfit === "corrupt" || hasCorruptAlarm;
-  const mustLeave = isCorrupt && members.some(({ id }) => id === usedId);
+  const mustLeave = isCorrupt && members.some(({ id }) => id === previousId);
   if (mustLeave) return { type: "join", leader: leader.peer, request, mustLeave };
   return { type: "join", leader: leader.peer, request };
 }
@@ -220,7 +224,7 @@ function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision 
  * another id, and the members of the two clusters reject each other.
  */
 function clusterIdOf(firstMembers: readonly Pick<MemberAttributes, "id">[]): bigint {
-  return firstMembers.reduce((sum, { id }) => sum ^ id, 0n);
+  return firstMembers.reduce((combined, { id }) => combined ^ id, 0n);
 }
 
 function wait(cause: WaitCause, answers: readonly { readonly peer: Peer }[]): StartDecision {

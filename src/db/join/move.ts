@@ -26,19 +26,20 @@ export interface Resumption {
 
 /** Returns how the member can continue under its id, or undefined if it must not, at least not yet. */
 export function decideMove(self: MovedReport, answers: readonly PeerAnswer[]): Resumption | undefined {
-  const { id, moveId, to } = self.mover;
+  const { id, moveId, to: newUrls } = self.mover;
   const members = membersAmong(answers).map(({ report }) => report);
   // Another member may already have started a new epoch that includes this move.
-  const begun = members.find(
+  const peerInNewEpoch = members.find(
     ({ clusterId, relocation = [] }) => clusterId === self.clusterId && relocation.some((one) => one.moveId === moveId),
   );
-  if (begun !== undefined) return { type: "resume", epoch: begun.epoch, relocation: begun.relocation };
+  if (peerInNewEpoch !== undefined)
+    return { type: "resume", epoch: peerInNewEpoch.epoch, relocation: peerInNewEpoch.relocation };
 
   // A peer's membership counts only if it is newer than ours. Earlier releases report no index, and are trusted.
   const unmoved = members.filter((report) => isSameEpoch(report, self));
   const isRecorded = unmoved.some((report) => {
     const isAhead = report.appliedIndex === undefined || report.appliedIndex > self.commitIndex;
-    const listsNewUrl = report.members.some((member) => member.id === id && sharesUrl(member, { peerUrls: to }));
+    const listsNewUrl = report.members.some((member) => member.id === id && sharesUrl(member, { peerUrls: newUrls }));
     return isAhead && listsNewUrl;
   });
   if (isRecorded) return { type: "resume", epoch: self.epoch, relocation: undefined };
@@ -76,7 +77,7 @@ function decideNewEpoch(
   return { type: "resume", epoch, relocation };
 }
 
-/** §5.4.1: the later term wins, and then the longer log. */
+/** Compares two logs as an election does (Raft §5.4.1): the later term wins, and then the longer log. */
 function isNewer(one: MovedReport, other: MovedReport): boolean {
   return one.lastTerm === other.lastTerm ? one.lastIndex > other.lastIndex : one.lastTerm > other.lastTerm;
 }

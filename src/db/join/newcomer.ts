@@ -68,6 +68,7 @@ export class Newcomer {
   /** The ids of all seeds in the last round. Seeds bootstrap a cluster only when they all report the same ids. */
   private seen: readonly MemberId[] = [];
   private isListedAsLearner: boolean;
+  /** Whether the last round decided to start under the random id, after which this member no longer counts as empty. */
   private hasIdentity = false;
 
   /** `now` is the time (ms) at which the peer port opened. */
@@ -112,9 +113,10 @@ export class Newcomer {
     const { to = name, tokens, leftUrls = [] } = announcement;
     const isConfiguredForOriginal = seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }));
     if (isConfiguredForOriginal) return;
-    // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
     const hasOtherToken = token !== undefined && tokens !== undefined && !tokens.includes(token);
-    const isOwnCluster = formerClusterId !== undefined || !hasOtherToken;
+    // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
+    const hasOldData = formerClusterId !== undefined;
+    const isOwnCluster = hasOldData || !hasOtherToken;
     if (to === name && isOwnCluster) this.heardOf(announcement);
   }
 

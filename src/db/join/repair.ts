@@ -65,6 +65,7 @@ export function nextRepair(health: ClusterHealth, policy: RepairPolicy): Repair 
 /** Returns a repair that removes a dead voter, provided that --cluster-size other voters are working. */
 function removeDeadVoter(health: ClusterHealth, { clusterSize, dead }: RepairPolicy): Repair | undefined {
   if (clusterSize === undefined) return undefined;
+  // A forked voter doesn't count as working, and only an operator may remove it.
   const voters = health.voters.filter((voter) => !health.forked.includes(voter));
   const id = dead.find((voter) => voters.includes(voter) && !health.connected.includes(voter));
   if (id === undefined) return undefined;
@@ -92,8 +93,8 @@ export function replacementObstacle(id: MemberId, health: ClusterHealth): string
   const healthy = healthyVoters(health).filter((voter) => voter !== id);
   if (!healthy.includes(health.leader)) return "its own data is in doubt";
   if (healthy.length < majorityOf(voters)) return "the other sound members are no majority; start those that are down";
-  const areEqual = healthy.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
-  return areEqual ? undefined : "no majority of the members is known to have equal data";
+  const doesMajorityAgree = healthy.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
+  return doesMajorityAgree ? undefined : "no majority of the members is known to have equal data";
 }
 
 /** Returns the next step towards replacing a rolled-back or corrupt member, if there is one. */
@@ -103,7 +104,7 @@ function replaceUnfitMember(health: ClusterHealth): Repair | undefined {
   // that lacks committed entries.
   const lost = rolledBack.find((id) => connected.includes(id));
   if (lost !== undefined) return { type: "notify", id: lost, unfitness: "rolled-back" };
-  const corrupt = namedByAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
+  const corrupt = namedByCorruptAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
   if (corrupt.includes(leader)) {
     const [successor] = healthyVoters(health);
     return successor === undefined ? undefined : { type: "hand-over", to: successor };
@@ -120,9 +121,9 @@ function replaceUnfitMember(health: ClusterHealth): Repair | undefined {
  */
 function clearStaleAlarm(health: ClusterHealth): Repair | undefined {
   const { members } = health;
-  const memberId = namedByAlarms(health).find((id) => !members.includes(id));
+  const memberId = namedByCorruptAlarms(health).find((id) => !members.includes(id));
   if (memberId === undefined) return undefined;
-  const unknown = unknownAlarm(health);
+  const unknown = unknownMemberAlarm(health);
   if (unknown === undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
   return doVotersAgree(health) ? { type: "disarm", alarm: unknown } : undefined;
 }
@@ -132,14 +133,14 @@ function clearStaleAlarm(health: ClusterHealth): Repair | undefined {
  * only if all other voters have equal data.
  */
 function clearForkAlarm(health: ClusterHealth): Repair | undefined {
-  const memberId = namedByAlarms(health).find((id) => health.forked.includes(id));
+  const memberId = namedByCorruptAlarms(health).find((id) => health.forked.includes(id));
   if (memberId !== undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
   if (health.forked.length === 0 || !doVotersAgree(health)) return undefined;
-  const unknown = unknownAlarm(health);
+  const unknown = unknownMemberAlarm(health);
   return unknown === undefined ? undefined : { type: "disarm", alarm: unknown };
 }
 
-function unknownAlarm({ alarms }: ClusterHealth): Alarm | undefined {
+function unknownMemberAlarm({ alarms }: ClusterHealth): Alarm | undefined {
   return alarms.find(({ type, memberId }) => type === "corrupt" && memberId === UNKNOWN_MEMBER);
 }
 
@@ -148,15 +149,15 @@ function doVotersAgree({ voters, forked, agreeing }: ClusterHealth): boolean {
 }
 
 function healthyVoters(health: ClusterHealth): readonly MemberId[] {
-  const unfit = unhealthyMembers(health);
-  return health.voters.filter((id) => health.connected.includes(id) && !unfit.includes(id));
+  const unhealthy = unhealthyMembers(health);
+  return health.voters.filter((id) => health.connected.includes(id) && !unhealthy.includes(id));
 }
 
 function unhealthyMembers(health: ClusterHealth): readonly MemberId[] {
-  return [...health.rolledBack, ...health.forked, ...namedByAlarms(health)];
+  return [...health.rolledBack, ...health.forked, ...namedByCorruptAlarms(health)];
 }
 
-function namedByAlarms({ alarms }: ClusterHealth): readonly MemberId[] {
+function namedByCorruptAlarms({ alarms }: ClusterHealth): readonly MemberId[] {
   return alarms
     .filter(({ type, memberId }) => type === "corrupt" && memberId !== UNKNOWN_MEMBER)
     .map(({ memberId }) => memberId);

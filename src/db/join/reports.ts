@@ -94,6 +94,7 @@ export function membersAmong(answers: readonly PeerAnswer[]): readonly MemberAns
   return answers.flatMap(({ peer, report }) => (report?.type === "member" ? [{ peer, report }] : []));
 }
 
+/** Whether the peer is the leader, or is connected to it. Earlier releases report only `isLeader`. */
 export function hasLeader(report: IdentifiedReport): boolean {
   return report.isLeader || report.hasLeader === true;
 }

@@ -26,20 +26,20 @@ export interface Claimed extends Peer, ClusterEpoch {
  */
 export function findRival(self: Claimed, answers: readonly PeerAnswer[]): MemberAnswer | undefined {
   return membersAmong(answers).find(({ peer, report }) => {
-    // A member that has never started has no name yet.
-    const isListed = report.members.some((member) => sharesUrl(member, self) && [self.name, ""].includes(member.name));
+    // The peer lists this member with an empty name if it has never started in the peer's cluster.
+    const listsSelf = report.members.some((member) => sharesUrl(member, self) && [self.name, ""].includes(member.name));
     const isMutualSeed = answers.some((answer) => answer.peer === peer && answer.isSeed);
     const isSibling = report.clusterId === self.clusterId && isMutualSeed;
     const isOwnCluster = isSameEpoch(report, self);
     if (isOwnCluster || !hasLeader(report)) return false;
-    if (!isListed && !isSibling) return false;
+    if (!listsSelf && !isSibling) return false;
     // Earlier releases don't report the number, but a cluster with a leader has at least a majority.
     const { runningVoters = majorityOf(report.voters) } = report;
     if (runningVoters !== self.runningVoters) return runningVoters > self.runningVoters;
     // The peer breaks the tie by the same rule, so that exactly one side yields. If only one cluster lists the other's
     // member, that cluster wins. Otherwise the lower id wins.
     const listsPeer = self.members.some((member) => sharesUrl(member, peer));
-    if (isListed !== listsPeer) return isListed;
+    if (listsSelf !== listsPeer) return listsSelf;
     return peerClusterId(report) < peerClusterId(self);
   });
 }

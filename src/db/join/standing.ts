@@ -79,10 +79,11 @@ export function standingWithData(marks: Marks, flags: Flags, recorded: Recorded)
  * that merely differ from the membership, because they are stale or because of NAT, don't count as a move.
  */
 export function hasMoved(
-  { peerUrls: last }: Marks,
+  { peerUrls: lastStartUrls }: Marks,
   { initialAdvertisePeerUrls: peerUrls }: Flags,
   { ownUrls }: Pick<Recorded, "ownUrls">,
 ): boolean {
-  if (last === undefined || last.join() === peerUrls.join()) return false;
-  return !sharesUrl({ peerUrls: [...last, ...ownUrls] }, { peerUrls });
+  if (lastStartUrls === undefined) return false; // the identity file has no URLs to compare with
+  if (lastStartUrls.join() === peerUrls.join()) return false;
+  return !sharesUrl({ peerUrls: [...lastStartUrls, ...ownUrls] }, { peerUrls });
 }

@@ -42,6 +42,7 @@ export async function admitNewcomer(
     // which members have the same state hashes as the leader.
     const hasData = replica.members().some(({ id }) => id === request.formerId);
     const agreeing = hasData && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
+    // Decide from a membership that includes every change committed before the request arrived.
     await member.linearize();
     let warning: string | undefined;
     for (;;) {

@@ -35,6 +35,7 @@ export function startAnnouncing(
   replica: Pick<PeerListener["replica"], "members" | "clusterVersion">,
   { memberId, name, seeds, members, clock, silentForMs, announce }: AnnouncerOptions,
 ): Timer {
+  // The peers whose last announcement is still pending, each identified by its comma-separated URLs.
   const inFlight = new Set<string>();
   const isSilent = (id: MemberId): boolean => {
     const silenceMs = silentForMs(id);

@@ -14,7 +14,7 @@ const REASONS: Readonly<Partial<Record<Outage["cause"], string>>> = {
   "disk-full": "the disk of this member is full; it only serves serializable reads",
 };
 
-/** The availability of a member whose state never changes. */
+/** The availability of a member whose state never changes. Without a `cause`, the member is always available. */
 export function fixedAvailability(cause: Outage["cause"] | undefined): MemberAvailability {
   return { outage: outageOf(cause), onChange: () => () => undefined };
 }
@@ -66,17 +66,18 @@ export class Availability implements MemberAvailability {
 
   private currentCause(): Outage["cause"] | undefined {
     const { replica, disk, clock } = this.parts;
-    const lag = this.lag.observe(clock.now());
+    const lagCause = this.lag.observe(clock.now());
     if (disk.trouble?.isHung === true) return "disk-hung";
     // Once a snapshot has not fitted on the disk, keep reporting "disk-full" during the retries, until one succeeds.
     const lacksSpace = replica.lacksSpaceForSnapshot || this.outage?.cause === "disk-full";
-    if (lag === "catching-up" && lacksSpace) return "disk-full";
-    return this.awaitsFirstLeader ? "no-leader-yet" : lag;
+    if (lagCause === "catching-up" && lacksSpace) return "disk-full";
+    return this.awaitsFirstLeader ? "no-leader-yet" : lagCause;
   }
 
   private replacementAdvice(): string {
     const { replica, config, storage } = this.parts;
     const id = idText(storage.memberId);
+    // If the store doesn't list this member, the suggested command has a placeholder for the operator to fill in.
     const peerUrls = replica.members().find((member) => member.id === storage.memberId)?.peerUrls ?? ["URL"];
     return [
       "this member lacks committed entries, and its leader does not send them. It rejects requests, so that clients use other members.",

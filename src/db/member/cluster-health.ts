@@ -49,6 +49,7 @@ export async function agreeingMembers(
   const others = await peers.askForHashes();
   if (signal.aborted) return [memberId]; // the store may be closed by now
   const own = [...before, ...replica.stateHashes()];
+  // `areEqual` returns undefined for a peer that has no log index in common with us, which doesn't count as a match.
   const matching = [...others].filter(([, hashes]) => areEqual(own, hashes) === true);
   return [memberId, ...matching.map(([id]) => id)];
 }

@@ -52,6 +52,7 @@ export class ClusterRequests {
     const id = deriveMemberId(peerUrls, settings.initialClusterToken, addedAtSeconds);
     if (settings.strictReconfigCheck) this.requireSafeToAdd();
     await this.execute({ type: "member-add", id, peerUrls, isLearner, by });
+    // If a later command has already removed the new member, describe it as it was added.
     return this.members().find((member) => member.id === id) ?? { id, name: "", peerUrls, clientUrls: [], isLearner };
   }
 
@@ -72,21 +73,21 @@ export class ClusterRequests {
    * Transfers leadership to `target`, and resolves when it is elected. A follower forwards the request to the leader.
    */
   async moveLeader(target: bigint): Promise<void> {
-    const { replica, loop, peers, memberId, leader, settings } = this.parts;
-    const { leader: current } = leader;
+    const { replica, loop, peers, memberId, leader: leaderTracker, settings } = this.parts;
+    const current = leaderTracker.leader;
     if (replica.leader === undefined) throw notLeader();
     if (target === current) return;
-    const started =
+    const outcome =
       current === memberId
         ? loop.handle((now) => replica.transferLeadership(target, now))
         : await peers.askToTransfer({ leader: current, target });
-    if (started === "not-leader") throw notLeader();
-    if (started !== "started") throw badTransferee();
+    if (outcome === "not-leader") throw notLeader();
+    if (outcome !== "started") throw badTransferee();
     await this.waitForLeader(target, settings.electionTimeoutMs);
   }
 
   private waitForLeader(target: bigint, timeoutMs: number): Promise<void> {
-    const { leader, clock } = this.parts;
+    const { leader: leaderTracker, clock } = this.parts;
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
         timer.cancel();
@@ -94,10 +95,10 @@ export class ClusterRequests {
         settle();
       };
       const timer = clock.after(timeoutMs, () => done(() => reject(timedOut())));
-      const stopListening = leader.listen((elected) => {
+      const stopListening = leaderTracker.listen((elected) => {
         if (elected === target) done(resolve);
       });
-      if (leader.leader === target) done(resolve);
+      if (leaderTracker.leader === target) done(resolve);
     });
   }
 

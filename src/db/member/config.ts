@@ -116,11 +116,11 @@ export function replicaOptions(
     incarnation: random.uint32(),
     isAlone: config.isAlone,
     limits: {
-      quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
+      quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0, // for the replica, 0 means no limit
       memoryBytesMax: storeBytes,
       logBytesMax: config.logBytesMax ?? writeBytes,
       unflushedBytesMax: writeBytes,
-      pendingBytesMax: Math.max(writeBytes, commandBytesMax),
+      pendingBytesMax: Math.max(writeBytes, commandBytesMax), // the largest command must fit
       snapshotCount,
       learnersMax,
       strictReconfigCheck,

@@ -47,6 +47,7 @@ const REFUSALS: Readonly<Record<Exclude<Refusal, "removed">, readonly [code: Rpc
     "failed-precondition",
     "etcdserver: re-configuration failed due to not enough started members",
   ],
+  // The next two reasons deliberately reuse the texts of related etcd errors.
   "change-in-progress": ["unavailable", "etcdserver: unhealthy cluster"],
   "invalid-change": ["failed-precondition", "etcdserver: re-configuration failed due to not enough started members"],
   "too-large": ["invalid-argument", "etcdserver: request is too large"],

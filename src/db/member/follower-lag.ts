@@ -46,7 +46,8 @@ export class FollowerLag {
     // minimum below, so a lower commit index implies a gap too.
     const hasGap = !isAppend || commitIndex < Math.min(leaderCommit, message.prevLogIndex);
     const previous = this.last?.term === term ? this.last : undefined;
-    if (hasGap || previous === undefined) this.round = { target: leaderCommit, since: now };
+    const isFirstFromLeader = previous === undefined;
+    if (hasGap || isFirstFromLeader) this.round = { target: leaderCommit, since: now };
     if (isAppend && hasGap && previous?.hasGap === true) {
       // Cap each interval: a long pause means that a process was suspended, so the leader had no chance to react.
       this.unfilledGapMs += Math.min(now - previous.at, this.electionTimeoutMs / 4);
@@ -66,7 +67,8 @@ export class FollowerLag {
     if (hasForked) return "catching-up";
     if (role === "leader" || leader === undefined) this.last = undefined;
     const { last, round } = this;
-    if (last === undefined || round === undefined) return undefined;
+    if (last === undefined) return undefined; // there is no leader's commit index to compare with
+    if (round === undefined) return undefined; // the follower has caught up
     if (this.unfilledGapMs >= UNFILLED_GAP_TIMEOUTS * this.electionTimeoutMs) return "not-replicating";
     if (last.hasGap || appliedIndex < round.target) return "catching-up";
     const wasRoundSlow = now - round.since > this.electionTimeoutMs;

@@ -176,7 +176,7 @@ class Hold {
 /** Whether an increment makes this comparison fail. "Create if absent" is excluded, because callers don't retry it. */
 function expectsUnchangedKey({ target, result, operand, rangeEnd }: Compare): boolean {
   const isRange = rangeEnd !== undefined && rangeEnd.length > 0;
-  const expectsAbsentKey = operand === 0;
+  const expectsAbsentKey = operand === 0; // only an absent key has a version or revision of 0
   if (isRange || result !== "equal" || expectsAbsentKey) return false;
   return target === "mod" || target === "version" || target === "value";
 }

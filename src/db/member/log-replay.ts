@@ -39,7 +39,8 @@ export class LogReplay {
   }
 
   get isDone(): boolean {
-    if (this.replica.lastIndex < this.target) this.target = this.replica.lastIndex;
+    const wasTargetTruncated = this.replica.lastIndex < this.target;
+    if (wasTargetTruncated) this.target = this.replica.lastIndex;
     return this.replica.appliedIndex >= this.target;
   }
 

@@ -52,6 +52,7 @@ export function noteText(value: unknown): string {
 
 /** Decodes the content of a note file. Throws if the checksum doesn't match. */
 export function parseNote<Value>(text: string): Value {
+  // The text is "<checksum> <JSON>" and a newline. Rebuilding it from the JSON verifies the checksum.
   const json = text.slice(text.indexOf(" ") + 1, -1);
   if (text !== lineOf(json)) throw new Error("its checksum is wrong");
   return JSON.parse(json);

@@ -37,6 +37,7 @@ const NO_PEERS: PeerLinks = {
 export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
   const { clusterId, memberId, engines } = storage;
   const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
+  // A sole voter is its own quorum, so its whole log counts as committed.
   const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
   const replica = offlineReplica(config, { ...storage, recovered }, notedClock(storage.notes, clock));
   replayLog(replica);
@@ -51,6 +52,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
     { ...config, readOnly: { isAlone } },
   );
   api.serve(member);
+  // Without a replica loop, nothing makes this member exit or fail on its own.
   const never = new Promise<never>(() => undefined);
   return {
     member,
@@ -69,8 +71,9 @@ export function offlineReplica(
   storage: ReplicaStorage & { readonly memberId: MemberId },
   clock?: ClockState,
 ): Replica {
+  const now = 0; // time doesn't pass for an offline replica
   // The replica starts no election and sends no messages, so the random seed doesn't matter.
-  return new Replica({ ...replicaOptions(config, storage, new Prng(0)), clock }, storage, 0);
+  return new Replica({ ...replicaOptions(config, storage, new Prng(0)), clock }, storage, now);
 }
 
 /** Applies all committed entries. Throws if an entry can't be applied, which may leave that entry partly applied. */

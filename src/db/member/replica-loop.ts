@@ -62,8 +62,9 @@ export class ReplicaLoop {
       send: ports.send,
       appendNow: (work) => {
         const ms = disk.appendNow(work);
-        if (ms !== undefined) ports.observeAppend(ms / 1000);
-        return ms !== undefined;
+        if (ms === undefined) return false; // the disk has declined to append synchronously
+        ports.observeAppend(ms / 1000);
+        return true;
       },
       append: (append) => disk.perform({ append, background: undefined }),
       background: (background) => disk.perform({ append: undefined, background }),

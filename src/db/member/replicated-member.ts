@@ -252,7 +252,7 @@ export class ReplicatedMember implements Member {
       raftAppliedIndex,
       dbSize,
       dbSizeInUse,
-      quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
+      quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0, // 0 means no limit
     };
   }
 
@@ -276,6 +276,7 @@ export class ReplicatedMember implements Member {
     });
     if (proposed === undefined) return Promise.reject(this.notRunningError());
     const { now, answer } = proposed;
+    // The replica has either accepted the proposal and assigned it an id, or refused it.
     if ("id" in answer) return this.waitIn(this.proposals, answer.id, now);
     this.counts.proposalsFailed++;
     const error = clusterRefusalError(answer.refused);
@@ -442,6 +443,7 @@ export class ReplicatedMember implements Member {
     return time;
   }
 
+  /** Waits for a lease request. `ask` submits it and returns its id, or undefined if too many are pending. */
   private requestLease(ask: (now: number) => number | undefined): Promise<LeaseOutcome> {
     if (this.stopped) return Promise.reject(stopped());
     const asked = this.loop.handle((now) => ({ now, id: ask(now) }));
@@ -456,7 +458,7 @@ export class ReplicatedMember implements Member {
    */
   private async defragment(): Promise<void> {
     if (this.settings.readOnly !== undefined) throw diskFull();
-    if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
+    if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined); // best effort
     await this.compacted();
     await this.flush();
     await this.disk.suspendDuring(defragmentEngines(this.engines, this.mutableReplica));
@@ -508,17 +510,18 @@ export class ReplicatedMember implements Member {
     const peerIds = isLeader ? this.otherVoters() : [leader];
     const needed = isLeader ? Math.ceil(peerIds.length / 2) : 1;
     const ageMs = this.clock.now() - startedAt;
-    const connected = peerIds.filter((id) => {
+    const connectedThroughout = peerIds.filter((id) => {
       const activeMs = this.peers.activeForMs(id);
       return activeMs !== undefined && activeMs >= ageMs;
     });
-    return timedOut(connected.length < needed ? "connection-lost" : "unknown");
+    return timedOut(connectedThroughout.length < needed ? "connection-lost" : "unknown");
   }
 
   private otherVoters(): readonly bigint[] {
     return this.replica.voters().filter((id) => id !== this.memberId);
   }
 
+  /** Resolves the `compacted` calls that wait for a revision up to `finishedRevision`. */
   private releaseCompaction(finishedRevision: number): void {
     for (const { revision, resolve } of this.compactionWaiters) if (revision <= finishedRevision) resolve();
     this.compactionWaiters = this.compactionWaiters.filter(({ revision }) => revision > finishedRevision);

@@ -18,13 +18,15 @@ export function alarmLog(replica: ReplicaView, { quotaBytes, memory }: MemberCon
   let known: readonly Alarm[] = replica.alarms();
   return () => {
     const alarms = replica.alarms();
-    for (const alarm of alarms.filter((each) => !includes(known, each))) {
+    const raised = alarms.filter((alarm) => !includes(known, alarm));
+    for (const alarm of raised) {
       const { sizeBytes, memoryBytes } = replica.watchable.store;
       const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: memory.storeBytes };
       const member = idText(alarm.memberId);
       log.warn(alarm.type === "nospace" ? { member, ...space } : { member }, TEXTS[alarm.type]);
     }
-    for (const { memberId, type } of known.filter((each) => !includes(alarms, each)))
+    const disarmed = known.filter((alarm) => !includes(alarms, alarm));
+    for (const { memberId, type } of disarmed)
       log.info({ member: idText(memberId) }, `${type.toUpperCase()} alarm disarmed`);
     known = alarms;
   };

@@ -53,7 +53,9 @@ export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
   const shifted = (all: readonly Sample[], byMs: number): Sample[] =>
     all.map(({ atMs, revision }) => ({ atMs: atMs + byMs, revision }));
   const startMs = clock.now();
-  let samples = shifted(note.read() ?? [], startMs - clock.wallMs()).map((sample) => ({
+  const savedSamples = note.read() ?? []; // there are none at the first start, or if the file is unreadable
+  const wallToMonotonicMs = startMs - clock.wallMs();
+  let samples = shifted(savedSamples, wallToMonotonicMs).map((sample) => ({
     ...sample,
     atMs: Math.min(sample.atMs, startMs), // the wall clock may have been set back
   }));
@@ -67,9 +69,11 @@ export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
     const lastOverdueIndex = samples.findLastIndex(isOverdue);
     if (lastOverdueIndex > 0) samples = samples.slice(lastOverdueIndex);
     const last = samples.at(-1);
-    if (last === undefined || (revision > last.revision && now - last.atMs >= intervalMs)) {
+    const isSampleDue = last === undefined || (revision > last.revision && now - last.atMs >= intervalMs);
+    if (isSampleDue) {
       samples.push({ atMs: now, revision });
-      note.write(shifted(samples, clock.wallMs() - now));
+      const monotonicToWallMs = clock.wallMs() - now;
+      note.write(shifted(samples, monotonicToWallMs));
     }
     initialRevision ??= revision;
     const mayCompactEarly = !hasCompacted && revision > initialRevision;

@@ -45,6 +45,7 @@ export class ClockNote {
     this.note = note;
     this.clock = clock;
     this.noted = note.read();
+    // Convert the offset from the wall clock to the monotonic clock. The wall clock kept running during the downtime.
     this.restored = this.noted && { ...this.noted, offsetMs: this.noted.offsetMs + clock.wallMs() - clock.now() };
   }
 

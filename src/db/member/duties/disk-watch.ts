@@ -84,6 +84,7 @@ export class DiskWatch implements MemberDisk {
     const { replica, log } = this.parts;
     const before = this.fault;
     this.fault = fault;
+    // A reluctant node waits longer before it campaigns, so that a healthy member wins the election.
     replica.setReluctant(fault !== undefined);
     if (fault === undefined) {
       this.hasResigned = false;
@@ -96,7 +97,7 @@ export class DiskWatch implements MemberDisk {
     const { replica, log } = this.parts;
     const { fault } = this;
     if (fault === undefined || replica.role !== "leader") return;
-    const tried = this.attempt?.tried ?? [];
+    const tried = this.attempt?.tried ?? []; // `attempt` is set by the first transfer
     const step = nextResignationStep({
       fault,
       status: replica.raftStatus(),
@@ -131,6 +132,7 @@ export class DiskWatch implements MemberDisk {
     const { electionTimeoutMs } = this.parts.config;
     const minMs = BACKOFF_TIMEOUTS.min * electionTimeoutMs;
     const maxMs = BACKOFF_TIMEOUTS.max * electionTimeoutMs;
+    // The backoff starts over if the previous one ended more than `maxMs` ago, or if there was none.
     const isRecurring = now - this.backoff.until <= maxMs;
     const ms = isRecurring ? Math.min(maxMs, 2 * this.backoff.ms) : minMs;
     this.backoff = { ms, until: now + ms };

@@ -16,16 +16,17 @@ const RETRY_MS = 1000;
 type Hashes = ReadonlyMap<bigint, readonly StateHash[]>;
 
 /**
- * Returns the members whose hashes differ from those of a majority, in a cluster of size `members`. If hashes differ
- * but no majority agrees, the corrupt member cannot be identified, and the result is `[UNKNOWN_MEMBER]`.
+ * Returns the members whose hashes differ from those of a majority, in a cluster of size `memberCount`. If hashes
+ * differ but no majority agrees, the corrupt member cannot be identified, and the result is `[UNKNOWN_MEMBER]`.
  */
-export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] {
+export function findCorrupt(hashes: Hashes, memberCount: number): readonly bigint[] {
   let isAnyDifferent = false;
   for (const reference of hashes.values()) {
+    // `isEqual` is undefined for hashes that can't be compared, which count as neither different nor matching.
     const compared = [...hashes].map(([id, theirs]) => ({ id, isEqual: areEqual(reference, theirs) }));
     const different = compared.filter(({ isEqual }) => isEqual === false);
     const matching = compared.filter(({ isEqual }) => isEqual === true);
-    if (matching.length * 2 > members) return different.map(({ id }) => id);
+    if (matching.length * 2 > memberCount) return different.map(({ id }) => id);
     isAnyDifferent ||= different.length > 0;
   }
   return isAnyDifferent ? [UNKNOWN_MEMBER] : [];

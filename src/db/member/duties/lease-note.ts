@@ -80,7 +80,8 @@ export class LeaseNote {
    * responding to clients.
    */
   keep(replica: LeadingReplica): void {
-    if (this.term === undefined && replica.leaseExpiries !== undefined) this.saveExpiries(replica, { isFinal: false });
+    const hasWrittenNote = this.term !== undefined;
+    if (!hasWrittenNote && replica.leaseExpiries !== undefined) this.saveExpiries(replica, { isFinal: false });
   }
 
   /**
@@ -97,17 +98,17 @@ export class LeaseNote {
       if (id !== undefined) this.touched.add(id);
       return;
     }
-    const nowMs = this.parts.file.bootMs();
+    const bootNowMs = this.parts.file.bootMs();
     const listedBefore = this.ends.size;
     if (id !== undefined) this.ends.delete(id);
     // Drop expired leases too, because their ids may be granted again.
-    for (const [ended, endMs] of this.ends) {
-      if (endMs > nowMs) break;
-      this.ends.delete(ended);
+    for (const [listedId, endMs] of this.ends) {
+      if (endMs > bootNowMs) break;
+      this.ends.delete(listedId);
     }
-    const isNoteCurrent = nowMs < this.untilMs && this.ends.size === listedBefore;
+    const isNoteCurrent = bootNowMs < this.untilMs && this.ends.size === listedBefore;
     if (isNoteCurrent) return;
-    this.untilMs = Math.ceil(nowMs) + AHEAD_MS;
+    this.untilMs = Math.ceil(bootNowMs) + AHEAD_MS;
     this.write({ isFinal: false });
   }
 
@@ -125,21 +126,22 @@ export class LeaseNote {
     assert(leaseExpiries !== undefined, "only a leader knows when leases end");
     assert(this.term === undefined || this.term === term, "a run writes its note in one term");
     const { file, clock } = this.parts;
-    const now = clock.now();
-    const nowMs = Math.ceil(file.bootMs());
+    // The replica's deadlines use this process's clock, and the note's times count from the machine's boot.
+    const processNowMs = clock.now();
+    const bootNowMs = Math.ceil(file.bootMs());
     const ends: { id: LeaseId; endMs: number }[] = [];
     for (const { id } of watchable.store.ordinaryLeases()) {
-      const expiresAt = leaseExpiries.expiryOf(id) ?? now; // a lease that is being revoked has no deadline
-      const endMs = nowMs + Math.ceil(expiresAt - now);
+      const expiresAt = leaseExpiries.expiryOf(id) ?? processNowMs; // a lease that is being revoked has no deadline
+      const endMs = bootNowMs + Math.ceil(expiresAt - processNowMs);
       // While the member runs, an expired lease's id may be granted again, and a waiting request may renew a lease.
-      const mayChange = endMs <= nowMs || this.touched.has(id);
+      const mayChange = endMs <= bootNowMs || this.touched.has(id);
       if (isFinal || !mayChange) ends.push({ id, endMs });
     }
     ends.sort((a, b) => a.endMs - b.endMs);
     this.ends = new Map(ends.slice(0, LISTED_MAX).map(({ id, endMs }) => [id, endMs]));
     this.touched.clear();
     this.term = term;
-    this.untilMs = nowMs;
+    this.untilMs = bootNowMs;
     this.write({ isFinal });
   }
 
@@ -165,6 +167,7 @@ export class LeaseNote {
     const { file, clock } = this.parts;
     const isSameBoot = boot !== undefined && boot === file.boot;
     if (!isSameBoot && !isFinal) return undefined;
+    // After a reboot the downtime is unknown, so time continues from the clean shutdown.
     const presentMs = isSameBoot ? file.bootMs() : untilMs;
     const offsetMs = clock.now() - presentMs;
     const listed = new Map(ends);

@@ -19,7 +19,8 @@ export async function publish(
   while (!signal.aborted) {
     try {
       await member.linearize();
-      if (!member.isPublishing) return;
+      const areAttributesCurrent = !member.isPublishing;
+      if (areAttributesCurrent) return;
       await member.execute({ type: "member-publish", id: member.memberId, name, clientUrls });
     } catch {
       await sleep(clock, RETRY_MS, signal); // no leader, or a slow one

@@ -20,8 +20,8 @@ export async function recordRelocation(
       await member.linearize();
       for (const { id, from, to } of relocation) {
         // Replace only the old URLs. Any other value was written after the move, and must be kept.
-        const listed = member.cluster.members().find((each) => each.id === id)?.peerUrls;
-        if (listed?.join() === from.join()) await member.cluster.update(id, to, "cluster");
+        const listedUrls = member.cluster.members().find((each) => each.id === id)?.peerUrls;
+        if (listedUrls?.join() === from.join()) await member.cluster.update(id, to, "cluster");
       }
       return await member.persist();
     } catch {

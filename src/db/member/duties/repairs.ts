@@ -39,14 +39,14 @@ export async function repairCluster(member: ReplicatedMember, parts: RepairParts
     }
     const health = clusterHealth(member, peers);
     const policy = { isAuto, clusterSize, dead: deadMembers.observe(health, clock.now()) };
-    const isCorrupt = health.alarms.some(({ type }) => type === "corrupt");
+    const hasCorruptAlarm = health.alarms.some(({ type }) => type === "corrupt");
     let repair = nextRepair(health, policy);
     // Querying every peer is expensive, so do it only to handle a CORRUPT alarm or to confirm a removal.
-    if (isCorrupt || repair?.type === "remove") {
+    if (hasCorruptAlarm || repair?.type === "remove") {
       const forked = await peers.askForForked();
       const hasForkedMember = health.forked.length > 0 || forked.length > 0;
       // Compare state hashes only if the alarm can be repaired automatically.
-      const mustCompare = isCorrupt && !signal.aborted && (isAuto || hasForkedMember);
+      const mustCompare = hasCorruptAlarm && !signal.aborted && (isAuto || hasForkedMember);
       const agreeing = mustCompare ? await agreeingMembers(member, peers, signal) : undefined;
       repair = nextRepair(clusterHealth(member, peers, { agreeing, forked }), policy);
     }
