@@ -34,8 +34,8 @@ const NOT_NEGATIVE = rule("above 0", (value) => Number(value) >= 0);
 
 /** Returns a put's TTL in whole seconds, or undefined if no TTL applies. Throws TypeError if the TTL is invalid. */
 export function ttlOf(method: string, options: ClientPutOptions): number | undefined {
-  const { ttlSeconds = Number.POSITIVE_INFINITY, lease, ignoreLease } = options;
-  if (ttlSeconds === Number.POSITIVE_INFINITY || ttlSeconds === null) return undefined;
+  const { ttlSeconds, lease, ignoreLease } = options;
+  if (ttlSeconds === undefined || ttlSeconds === null || ttlSeconds === Number.POSITIVE_INFINITY) return undefined;
   if (lease || isOn(ignoreLease)) return ignoreTtl(method, "beside lease or ignoreLease", "pass only one of them");
   checkValue(method, "ttlSeconds", ttlSeconds, orNone(is.seconds));
   checkValue(method, "ttlSeconds", ttlSeconds, NOT_NEGATIVE);
@@ -114,6 +114,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   leases: readonly KeyLease[],
   write: Write<Result>,
 ): Promise<Result> {
+  // `support` remembers whether the cluster implements the kind of lease that this write needs.
   const support = leases.some(({ isBarrable }) => isBarrable) ? connection.barrableLeases : connection.keyLeases;
   if (!support.isLikely) return await grantAndWrite(connection, leases, write);
   try {
@@ -125,7 +126,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   }
   const result = await grantAndWrite(connection, leases, write);
   // The first attempt might have failed because another lease in the transaction was missing. Only a successful
-  // fallback proves that the cluster lacks the feature.
+  // fallback proves that the cluster lacks the feature, which `refused` records for later writes.
   if (hasWritten(result)) support.refused();
   return result;
 }

@@ -23,8 +23,9 @@ export class PrivateMember extends MemberProcess {
     this.#gone = this.#supervise(launch);
   }
 
+  /** Stops the member. If `drained` is given, first waits for it to settle, unless the process exits earlier. */
   async stop(drained?: Promise<unknown>): Promise<void> {
-    this.stopped();
+    this.stopped(); // aborts `this.ended`
     const deadline = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
     await Promise.race([drained, this.#gone]);
     if (this.#child.connected) this.#child.send({ type: "stop" } satisfies Request, () => undefined);
@@ -33,7 +34,7 @@ export class PrivateMember extends MemberProcess {
   }
 
   async #supervise({ dir, isTemporary }: Launch): Promise<void> {
-    const problem = await this.#exit().catch((error: unknown) => cannotStart(messageOf(error)));
+    const problem = await this.#waitForExit().catch((error: unknown) => cannotStart(messageOf(error)));
     // The member removes the directory itself, unless it was killed. A failure to remove it must not hide `problem`.
     if (isTemporary) await rm(dir, { recursive: true, force: true }).catch(() => undefined);
     if (problem !== undefined) this.fail(problem);
@@ -42,7 +43,7 @@ export class PrivateMember extends MemberProcess {
   /**
    * Forwards the member's output until it exits. Resolves with a failure description, or undefined after a clean stop.
    */
-  async #exit(): Promise<string | undefined> {
+  async #waitForExit(): Promise<string | undefined> {
     const child = this.#child;
     // The pipes are missing if the process could not be spawned.
     child.stdout?.on("data", (bytes: Buffer) => process.stdout.write(bytes));
@@ -52,7 +53,8 @@ export class PrivateMember extends MemberProcess {
     const reported = Promise.race([once(child, "disconnect"), once(this.ended, "abort")]);
     const [exitEvent] = await Promise.all([once(child, "exit"), reported, printed]);
     const [status, signal] = exitEvent;
-    if (status === 0 && this.ended.aborted) return undefined;
+    const isCleanStop = status === 0 && this.ended.aborted;
+    if (isCleanStop) return undefined;
     return this.exited(signal === null ? `exited with status ${status}` : `was killed by ${signal}`);
   }
 }

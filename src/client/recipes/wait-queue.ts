@@ -92,7 +92,9 @@ async function contend(
     // There is no shared watch if the contender will not wait, or if its group considers such a watch too costly.
     const watch = isFirst ? undefined : group?.watch(source, page);
     const wait = { ...source, entry, search, waits };
-    const header = await (watch === undefined ? waitUntilFirst(wait, position) : waitWithSharedWatch(wait, watch));
+    let header: Header | undefined; // stays undefined if another contender is ahead and `waits` is false
+    if (watch === undefined) header = await waitUntilFirst(wait, position);
+    else header = await waitWithSharedWatch(wait, watch);
     // The lease may have expired while this process was paused, with the last watch event still unread.
     lease.lost.throwIfAborted();
     if (header !== undefined) acquisition = { entry, header };
@@ -144,7 +146,7 @@ const NEWEST = {
    * Reads values too, for members that omit leases from keys-only responses (see queue-scan.ts). Values may be large,
    * so it reads only two keys: the entry and its predecessor.
    */
-  "newest pairs": { limit: 2, sortBy: "create", order: "descend" },
+  "newest with values": { limit: 2, sortBy: "create", order: "descend" },
 } as const;
 
 /**
@@ -173,7 +175,7 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
 function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): SearchStrategy {
   // The contender's key was written with a lease, so the id 0 shows that the member omits leases from such reads.
   const omitsLeases = own.lease === 0n;
-  if (omitsLeases) return "newest pairs";
+  if (omitsLeases) return "newest with values";
   if (!page.more) return "newest keys";
   const contenders = page.kvs.filter((kv) => keys.isContender(kv));
   const isMostlyData = contenders.length < page.kvs.length / 2;

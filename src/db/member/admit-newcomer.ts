@@ -38,10 +38,10 @@ export async function admitNewcomer(
   const logStep = (id: bigint, message: string): void =>
     log.info({ member: idText(id), name: request.name, peerUrls: request.peerUrls }, message);
   try {
-    // A member that still has data under a listed id would lose that data by rejoining, so the decision needs to know
-    // which members have the same state hashes as the leader.
-    const hasData = replica.members().some(({ id }) => id === request.formerId);
-    const agreeing = hasData && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
+    // Rejoining discards a current member's data, which is safe only if enough other members have an intact copy. So
+    // find the members whose state hashes match the leader's. `agreeing` is undefined if no hashes were compared.
+    const isStillMember = replica.members().some(({ id }) => id === request.formerId);
+    const agreeing = isStillMember && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
     // Decide from a membership that includes every change committed before the request arrived.
     await member.linearize();
     let warning: string | undefined;

@@ -233,8 +233,10 @@ export class ReplicatedMember implements Member {
    */
   get isSuspect(): boolean {
     const alarms = this.replica.alarms().filter(({ type }) => type === "corrupt");
+    if (alarms.length === 0) return false;
+    if (this.settings.initialClusterState !== "auto") return true;
     const named = alarms.filter(({ memberId }) => memberId !== UNKNOWN_MEMBER);
-    if (this.settings.initialClusterState !== "auto" || named.length === 0) return alarms.length > 0;
+    if (named.length === 0) return true; // any member could be the corrupt one
     return named.some(({ memberId }) => memberId === this.memberId);
   }
 

@@ -18,7 +18,7 @@ export function* findingDamage(engine: Engine): Steps<string | undefined> {
   const buffer = new WriteBuffer(engine);
   const expected = buffer.committedChecksum;
   const budget = new StepBudget(ROWS_PER_STEP);
-  let isMatched = expected === undefined; // a store without a stored checksum passes
+  let hasMatchingPrefix = false;
   const view = engine.view();
   try {
     for (const table of ["meta", "lease", "key"] as const) {
@@ -28,8 +28,8 @@ export function* findingDamage(engine: Engine): Steps<string | undefined> {
         if (previous !== undefined && compareBytes(previous, key) >= 0) return "its rows are out of order";
         previous = key;
         // The stored checksum does not cover trailing "key" rows that were written ahead of an unfinished commit
-        // (`WriteBuffer.commitAhead`). So a match before any row of that table is sufficient.
-        if (table === "key" && buffer.checksum === expected) isMatched = true;
+        // (`WriteBuffer.commitAhead`). So it is enough if the running checksum matches somewhere in that table.
+        if (table === "key" && buffer.checksum === expected) hasMatchingPrefix = true;
         buffer.restored(table, row); // adds the row to `buffer.checksum`
         if (budget.spend(costOf(row))) yield;
       }
@@ -37,5 +37,7 @@ export function* findingDamage(engine: Engine): Steps<string | undefined> {
   } finally {
     view.close();
   }
-  return isMatched || buffer.checksum === expected ? undefined : WRONG_CHECKSUM;
+  if (expected === undefined) return undefined; // no checksum was stored
+  if (hasMatchingPrefix || buffer.checksum === expected) return undefined;
+  return WRONG_CHECKSUM;
 }
