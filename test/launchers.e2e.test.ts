@@ -51,7 +51,7 @@ for (const { words, message } of [
   {
     words: ["nonsense"],
     message:
-      "unknown command 'nonsense'; allowed: dev, serve, cert, get, put, del, txn, watch, history, lease, lock, elect, compact, " +
+      "unknown command 'nonsense'; allowed: dev, serve, cert, get, put, del, txn, watch, history, export, import, lease, lock, elect, compact, " +
       "member, user, role, auth, endpoint, move-leader, snapshot, alarm, defrag, simulate, merge, shrink, replay, playground, check, trace, course",
   },
   {

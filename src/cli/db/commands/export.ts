@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { Client } from "../../../client/index.ts";
 import { errorNameOf, PAGE_SIZES } from "../../../client/internal/index.ts";
 import { DATA_BYTES_MAX } from "../../../platform/input/index.ts";
-import { writeStderr } from "../../../platform/terminal/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { connectionOptions } from "../connect.ts";
 import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
@@ -78,10 +78,9 @@ async function exportKeys({ flags }: Session, prefix: string): Promise<void> {
 
 /** Writes to standard output, and waits for a slow reader. Returns the number of bytes. */
 async function writeOutput(text: string): Promise<number> {
-  const bytes = Buffer.from(text);
   const isPipeOrTerminal: boolean = process.stdout instanceof Socket;
   // For a file, process.stdout ignores a partial write, so a full disk could truncate the output without an error.
-  if (!isPipeOrTerminal) writeFileSync(process.stdout.fd, bytes);
-  else if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
-  return bytes.length;
+  if (!isPipeOrTerminal) writeFileSync(process.stdout.fd, text);
+  else if (!writeStdout(text)) await once(process.stdout, "drain");
+  return Buffer.byteLength(text);
 }
