@@ -1,6 +1,6 @@
-// The CPU time of one call after the other, in the program and in its server: an embedded member, beside Redis with a
-// sync per write, and beside the floor of two Node processes that only pass bytes over a Unix socket, and sync. Needs
-// Linux.
+// Measures the CPU time of sequential calls, in the application and in the server. Compares an embedded member with
+// Redis, which syncs every write, and with a baseline of two Node processes that only pass bytes over a Unix socket and
+// sync them. Requires Linux.
 // Usage: npm run build && node bench/embedded-calls/main.ts [--calls 1000] [--beside RELEASE]
 import { type ChildProcess, execFileSync, fork } from "node:child_process";
 import { once } from "node:events";

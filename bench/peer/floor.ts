@@ -1,5 +1,5 @@
-// The floor of a lone put in Node: the messages and syncs of a replicated write among three processes, without parsing
-// or state. It includes Node's sockets and event loop, so the same in C is faster.
+// The baseline for a single client's puts: three processes exchange the messages and perform the syncs of a replicated
+// write, without parsing or state. The result includes the cost of Node's sockets and event loop.
 import { once } from "node:events";
 import net from "node:net";
 import path from "node:path";

@@ -28,8 +28,8 @@ export interface Loop {
 }
 
 /**
- * Connections to all members in turn, at most nine. The leader comes first: otherwise chance would decide how far a
- * lone client's calls go.
+ * Opens at most nine connections, distributed round-robin over the members. The first goes to the leader, so that a
+ * single client's latency does not depend on which member won the election.
  */
 export async function connectTo(cluster: Cluster, clients: number): Promise<readonly LeanClient[]> {
   const urls = cluster.clientUrls;

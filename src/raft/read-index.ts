@@ -66,7 +66,7 @@ export function leadsByClock(raft: Raft, now = raft.now): boolean {
 
 /**
  * Returns the latest time (ms) at which this node certainly led: the send time of the newest message that a quorum has
- * acknowledged. Returns Infinity if the node is a quorum by itself, and -Infinity if there is no such time.
+ * acknowledged. Returns Infinity if this node alone is a quorum, and -Infinity if there is no such time.
  */
 export function ledAt({ leader, stateMachine, node }: Raft): number {
   if (leader === undefined) return Number.NEGATIVE_INFINITY;

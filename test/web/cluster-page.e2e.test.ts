@@ -1,5 +1,5 @@
-// The cluster page on a real cluster of three: a member that is killed, a write and its history, users, and a page that
-// only reads.
+// Tests the web UI on a real three-member cluster: member failures, writes and their history, users, and read-only
+// mode.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

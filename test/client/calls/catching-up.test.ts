@@ -1,5 +1,5 @@
-// A member that joins refuses calls until it has caught up. That ends by itself, so a client without another endpoint
-// retries.
+// A joining member rejects calls until it has caught up. This state is temporary, so a client that has no other
+// endpoint retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";

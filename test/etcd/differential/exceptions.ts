@@ -1,6 +1,6 @@
 // The intended differences from Debian's etcd, 3.4.23 to 3.5.30. The random sequences keep away from most of these
 // requests, since a request that only one of two servers carries out would make them differ ever after; the tests check
-// each by itself.
+// each request separately.
 //
 // The sequences also leave out:
 //   - an empty `range_end` that is written out: etcd reads it as "to the end" in some requests, and no client sends it

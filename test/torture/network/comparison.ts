@@ -1,5 +1,5 @@
-// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults,
-// side by side.
+// Compares the downtime of Keelson and etcd. Each round starts a new cluster of each product, and injects the same
+// faults into both at the same time.
 import { availableParallelism, loadavg } from "node:os";
 import { Prng, quantile } from "../../../src/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
