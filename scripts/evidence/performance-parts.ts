@@ -54,7 +54,7 @@ const DELETION = { minutes: 1, size: { real: "--keys 200000", tiny: "--keys 500"
 
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   etcd: comparison(13, "--peer etcd", { trialFlags: "--keys 1000" }),
-  "etcd-tls": comparison(3, "--peer etcd --tls --only put,"),
+  "etcd-tls": comparison(8, "--peer etcd --tls --keys 0"),
   "large-store": benchmark({
     minutes: 4,
     command: "node bench/full-store.ts",
