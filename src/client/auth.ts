@@ -23,7 +23,7 @@ const RANGE_OPTIONS = { ...KEY_SELECTION, ...CANCELLABLE };
 
 /**
  * Manages users, roles and permissions. Available as `client.auth`. While authentication is enabled, all methods except
- * `user` and `role` require the root role.
+ * `status`, `user` and `role` require the root role.
  */
 export class AuthCalls {
   readonly #connection: Connection;

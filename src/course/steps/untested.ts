@@ -11,9 +11,9 @@ export const NEVER_SENT = "No step sends a `cas` request.";
 export const KNOWN_TO_PASS: readonly string[] = [
   "Followers campaign while their leader is healthy, but the leader ignores them.",
   "A follower checks its election timer only when a message arrives, but a candidate's timer works.",
-  "A candidate keeps its set of voters from one election to the next, until it knows a leader.",
-  "A follower confirms the length of its log instead of the matched index.",
-  "A follower truncates its log at every append, except at one that begins below its commit index.",
+  "A candidate clears its votes only when it learns of a leader, so votes carry over from a failed election.",
+  "A follower responds to an append with the last index of its own log, instead of the last index of the append.",
+  "A follower deletes all entries after `prevLogIndex` on every append, unless that index is below its commit index.",
   "A follower keeps the entries that come after a conflict.",
-  "A follower adopts the leader's commit index without limiting it to the last entry of the append.",
+  "A follower sets its commit index to `leaderCommit`, even if that index is beyond the last entry of the append.",
 ];

@@ -61,7 +61,7 @@ export const DATABASE_RULES = {
     meaning: "A watcher gets each event in its range once, in revision order.",
   },
   "a watcher is told the version before": {
-    meaning: "An event carries the key's previous version if the watcher asked for it.",
+    meaning: "An event carries the previous key-value pair if the watcher asked for it.",
   },
   "compaction ends no watcher that keeps up": {
     meaning: "A compaction cancels only watchers that still need a compacted revision.",
@@ -73,7 +73,7 @@ export const DATABASE_RULES = {
   },
   "no lease ends late": {
     meaning:
-      "The leader proposes revoking a lease on the first tick after it expires, unless too many revocations are in flight.",
+      "The leader proposes revoking a lease on the first Raft timer tick after the lease expires, unless too many revocations are in flight.",
   },
   "long leases are checkpointed": {
     meaning: "The leader regularly writes the remaining TTL of a long lease to the log.",
@@ -110,9 +110,9 @@ export const DATABASE_RULES = {
     meaning: "A leader records the initial members in the log, so that the membership can change.",
   },
   "a new voter gets its vote": {
-    meaning: "A member that was added as a voter eventually becomes a voting member.",
+    meaning: "A member that is a voter in the member list eventually also becomes a voter in the Raft configuration.",
   },
   "a member that published itself is known": {
-    meaning: "The member list has the attributes that each member has published.",
+    meaning: "After the faults end, the member list contains the name that each member announced at startup.",
   },
 } satisfies RuleFamily;

@@ -48,7 +48,7 @@ export const JOIN_RULES = {
   },
   "a directory keeps its id": {
     meaning:
-      "A newly generated member ID stays on disk until the identity file replaces it, because peers may have bootstrapped a cluster with that ID.",
+      "A newly generated member ID stays on disk until the member has written its identity file, because peers may have bootstrapped a cluster with that ID.",
   },
   "joining needs the secret": {
     meaning:
@@ -86,7 +86,7 @@ export const JOIN_RULES = {
   },
   "a forked member serves nothing": {
     meaning:
-      "After volumes are restored from snapshots of different ages, no linearizable read misses a later write. A member whose log has diverged stops, and keeps its data until an operator removes it. The other members keep accepting writes.",
+      "After volumes are restored from snapshots of different ages, no linearizable read misses a write that was acknowledged after the restore. A member whose log has diverged stops and keeps its data, and is not replaced until an operator removes the member. The other members keep accepting writes.",
   },
   "only a fork stops a member for good": {
     meaning: "A member marks its log as diverged only if the cluster has lost a committed entry.",
@@ -96,15 +96,15 @@ export const JOIN_RULES = {
   },
   "a late disk costs no data": {
     meaning:
-      "A volume that is mounted while the member is waiting keeps its identity. A member whose log disk is missing is not replaced for 30 seconds, and recovers when the original log reappears.",
+      "If a data volume is mounted after the server has started, the identity file on that volume is preserved. A member whose log disk is missing is not replaced for 30 seconds, and recovers when the original log reappears.",
   },
   "repairs have limits": {
     meaning:
-      "A member is not replaced automatically if its repair budget is exhausted, its disk lacks free space, or a faulty release caused the failure. A corrupt member still leaves the cluster, and the number of quarantined directories stays within the limit.",
+      "A member is not replaced automatically if its repair budget is exhausted, its disk lacks free space, or a faulty release caused the failure. A member with a CORRUPT alarm leaves the cluster even if it cannot be replaced. The number of quarantined directories stays within the configured limit.",
   },
   "a removed member waits while the cluster has its size": {
     meaning:
-      "A removed member does not rejoin while a voter is merely restarting, but does rejoin when a voter fails permanently.",
+      "While the cluster has its intended size, a removed member does not rejoin, even if a voter restarts. The removed member rejoins when a voter fails permanently.",
   },
 } satisfies RuleFamily;
 

@@ -324,11 +324,12 @@ export const RAFT_RULES = {
     words: FULL_LINK,
   },
   "R21 entries are sent once": {
-    meaning: "Without loss, a large value crosses each link about once.",
+    meaning: "If no messages are lost, the leader sends a large entry to each follower only about once.",
     words: FULL_LINK,
   },
   "R22 a quorum confirms a read": {
-    meaning: "Without a lease, a leader serves a read only after it has heard from a quorum.",
+    meaning:
+      "Unless it holds a leader lease, a leader confirms a follower's read only after it has heard from a quorum.",
     words: {
       name: "confirmed reads",
       did: "answered a read without hearing from a majority",

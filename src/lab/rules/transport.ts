@@ -14,7 +14,7 @@ export const TRANSPORT_RULES = {
   },
   "appends keep their order": {
     meaning:
-      "On a working link, an AppendEntries message arrives before earlier entries only if Raft allows the reordering.",
+      "On a working link, an AppendEntries message overtakes earlier log entries only if it is a heartbeat that Raft has marked as safe to reorder.",
   },
   "a silent peer is given up": {
     meaning: "A member closes a connection on which nothing arrives, and doesn't count that peer as connected.",

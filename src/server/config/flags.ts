@@ -119,7 +119,7 @@ export const FLAGS = {
     "cluster",
     choiceValue(["new", "existing", "auto"]),
     "new",
-    "how a member without data starts: new bootstraps a cluster, existing joins a cluster after keelson member add, and auto bootstraps, joins or replaces a failed member automatically",
+    "how a member without data starts: new bootstraps a cluster, existing joins a cluster after keelson member add, and auto decides whether to bootstrap a cluster, join a cluster, or replace a failed member",
   ),
   "initial-cluster-token": flag(
     "cluster",
@@ -217,7 +217,7 @@ export const FLAGS = {
     "limits",
     integerValue({ from: 0, to: 2 ** 32 - 1 }),
     "10000",
-    "maximum number of concurrent requests and watches per client connection; 0 means no limit",
+    "maximum number of concurrent requests and streams per client connection; 0 means no limit",
   ),
   "watch-progress-notify-interval": durationFlag("limits", "10m", {
     help: "interval between watch progress notifications",
