@@ -31,6 +31,16 @@ const GOOD_STATUSES = new Set([0, 1, 2]);
  */
 const LAST_SYNCED = { safeRestore: true };
 
+/**
+ * Makes each transaction load the list of free pages from the file, which avoids a bug in lmdb-js 3.5.6.
+ *
+ * By default, lmdb-js keeps the list in memory between transactions, and a commit saves only the part of the list that
+ * was modified. However, `mdb_ovpage_free` adds pages to the list without marking them as modified. This happens when a
+ * commit uses up the list and deletes the list's own record. The commit then looks up a record that doesn't exist,
+ * reads an uninitialized size, and sometimes fails with MDB_BAD_TXN. A list that was just loaded is saved in full.
+ */
+const RELOAD_FREE_LIST = { maxFreeSpaceToRetain: 0 };
+
 type Tables = Readonly<Record<Table, Database<Uint8Array, Uint8Array>>>;
 
 /** A fixed state of the file; from useReadTransaction. */
@@ -81,6 +91,7 @@ export class LmdbFile {
         // Start lmdb's thread only when the batch is complete. Otherwise the two threads keep waiting for each other.
         ...wholeBatches,
         ...LAST_SYNCED,
+        ...RELOAD_FREE_LIST,
         maxDbs: TABLES.length,
         mapSize,
         noSubdir: true,
