@@ -53,8 +53,8 @@ const AVAILABILITY = { size: { real: "", tiny: "--small --only SIGTERM" }, verdi
 const DELETION = { minutes: 1, size: { real: "--keys 200000", tiny: "--keys 500" }, verdict: /^done$/m };
 
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
-  etcd: comparison(13, "--peer etcd", { trialFlags: "--keys 1000" }),
-  "etcd-tls": comparison(8, "--peer etcd --tls --keys 0"),
+  etcd: comparison(15, "--peer etcd", { trialFlags: "--keys 1000" }),
+  "etcd-tls": comparison(11, "--peer etcd --tls --keys 0"),
   "large-store": benchmark({
     minutes: 4,
     command: "node bench/full-store.ts",
