@@ -32,10 +32,12 @@ const SUMMARY_ROWS: readonly Choice[] = [
   ...COSTS,
 ];
 const LARGE_STORE_ROWS = [
-  { label: "peak memory while loading", step: "load", column: "peak memory, MiB", unit: "MiB" },
+  { label: "peak memory (without mapped files) while loading", step: "load", column: "peak memory, MiB", unit: "MiB" },
   { label: "restarting a member with", step: "restart", column: "seconds", unit: "s" },
   { label: "adding a member with", step: "add a member", column: "seconds", unit: "s" },
 ];
+/** The large store is measured once, so the summary names a winner only if the difference is at least this large. */
+const SINGLE_RUN_MARGIN_PERCENT = 10;
 const RATE_COLUMNS = ["workload", "Keelson, ops/s", "etcd, ops/s", "ratio", "p50, ms", "p99, ms"];
 const SUMMARY_PARTS = ["etcd", "large-store", "redlock"] as const;
 const AVAILABILITY_PARTS = ["availability", "availability-etcd"] as const;
@@ -99,13 +101,15 @@ function summary({ etcd, "large-store": store, redlock }: PerformanceResults, pa
   const keys = grouped(numberIn(store.command.split("--keys ")[1]));
   for (const { label, step, column, unit } of LARGE_STORE_ROWS) {
     const [own, peer] = largeStoreCells(store, step, column);
-    rows.push([`${label} ${keys} keys`, `${own} ${unit}`, `${peer} ${unit}`, winner(numberIn(peer) / numberIn(own))]);
+    const ratio = numberIn(peer) / numberIn(own);
+    const isClose = Math.max(ratio, 1 / ratio) < 1 + SINGLE_RUN_MARGIN_PERCENT / 100;
+    rows.push([`${label} ${keys} keys`, `${own} ${unit}`, `${peer} ${unit}`, winner(isClose ? 1 : ratio)]);
   }
   const peers = [...new Set([etcd.peer, store.peer])].join(" and ");
   const [, locks, unsynced, synced] =
     redlock.rows.find(([name]) => name === "locks per second, 1 caller") ?? assert.fail("no lock rate for 1 caller");
   return [
-    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round.`,
+    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round. The rows with ${keys} keys were measured once, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`,
     markdownTable(["benchmark", "Keelson", "etcd", "better"], rows),
     `If the leader's whole machine fails, both systems wait for an election timeout (1 s by default) before they fail over. See [the method](${page}#compared-with-etcd) and the full list of results [where etcd is ahead](${page}#where-etcd-is-ahead).`,
     `One caller acquires and releases ${locks} distributed locks per second with Keelson. [With redlock on ${redlock.peer}](${page}#compared-with-redlock), the rate is ${synced} per second if Redis syncs every write, and ${unsynced} if it does not.`,
