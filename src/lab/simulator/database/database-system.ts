@@ -31,7 +31,7 @@ import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./
 import { MemberRequests } from "./member-requests.ts";
 import { MemberService, proposalName } from "./member-service.ts";
 import type { Calls, DatabaseObserver } from "./observer.ts";
-import { quiesce } from "./quiesce.ts";
+import { quiesce, requireAnswers } from "./quiesce.ts";
 
 /** The intervals at which watchers poll, and at which leases are checked. */
 const WATCH_EVERY_MS = 60;
@@ -181,6 +181,7 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   end(world: QuiescingWorld, history: ClientHistory): void {
+    requireAnswers(world, this.members);
     quiesce(world, this.members, this.#world.seed);
     if (this.#settings.checksCatchUp === true) {
       checkCatchUp(world, this.members, this.#world);

@@ -20,7 +20,6 @@ const AGREED_WITHIN_MS = 60_000;
 /** Runs until all members have applied the same log and nothing is pending. Throws RuleBroken. */
 export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember[], seed: string): void {
   const prng = new Prng(`${seed}/ending`);
-  requireAnswers(world, members);
   world.restoreAll();
   const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
   for (let ms = 0; hasLeases(); ms += STEP_MS) {
@@ -46,10 +45,12 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
 }
 
 /**
- * The liveness phase has given the voters of the core a leader for several election timeouts, and so time for many
- * retries.
+ * Checks that no healed voter still has a read or a lease renewal from before the healing. Throws RuleBroken.
+ *
+ * Call it directly after the liveness phase, which has given these voters a leader for several election timeouts, and
+ * so time for many retries. `quiesce` also brings back the members that stayed faulty, and gives them no such time.
  */
-function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
+export function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const voters = leader?.running?.node.membership.voters ?? [];
   const silent = members.find(({ id, excluded, owesAnswer }) => owesAnswer && !excluded && voters.includes(id));
   if (silent !== undefined)
