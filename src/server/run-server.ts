@@ -15,7 +15,7 @@ import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
 import { isDiskFull, requireStorageEngine, startError } from "./storage/errors.ts";
-import { reclaimDiskSpace } from "./storage/win-room.ts";
+import { reclaimDiskSpace } from "./storage/reclaim-space.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */

@@ -4,15 +4,6 @@
 export { diskFullMessage, freeBytes, makeDirectory, replaceFile, syncNow } from "./directories.ts";
 export { type DirectoryLock, isLockFile, lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";
 export { DiskShell } from "./disk-shell.ts";
-export {
-  ADDRESS_PARTS,
-  mapBytes,
-  RESERVED_ADDRESS_BYTES,
-  STORE_BYTES_MAX,
-  softLimitBytes,
-} from "./lmdb/address-space.ts";
-export { EngineDirectory } from "./lmdb/engine-directory.ts";
-export { LmdbEngine, type LmdbEngineOptions } from "./lmdb/lmdb-engine.ts";
 export type { EngineSizes } from "./lmdb/lmdb-file.ts";
 export { estimateDataBytes, requireSpaceForCopy } from "./lmdb/lmdb-space.ts";
 export { loadLmdb } from "./lmdb/load-lmdb.ts";
@@ -31,4 +22,13 @@ export {
 } from "./peers/sockets.ts";
 export type { PeerStatistics } from "./peers/statistics.ts";
 export { TcpTransport, type TransportOptions } from "./peers/tcp-transport.ts";
+export {
+  ADDRESS_PARTS,
+  mapBytes,
+  RESERVED_ADDRESS_BYTES,
+  STORE_BYTES_MAX,
+  softLimitBytes,
+} from "./store/address-space.ts";
+export { DiskEngine, type DiskEngineOptions } from "./store/disk-engine.ts";
+export { EngineDirectory } from "./store/engine-directory.ts";
 export { monotonicMs, systemClock } from "./system-clock.ts";

@@ -6,7 +6,7 @@ import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
-import { EngineDirectory, type LmdbEngine, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
+import { type DiskEngine, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
 import { CLOCK_NOTE, restoredClockNote } from "../../db/member/index.ts";
 import {
@@ -243,7 +243,7 @@ async function fillStore(
   }
 }
 
-function openStore(engine: LmdbEngine, file: string): Store {
+function openStore(engine: DiskEngine, file: string): Store {
   try {
     return finish(openingStore(engine, memoryBudget().capacityBytes));
   } catch (error) {

@@ -1,10 +1,10 @@
 // A process that commits to an engine in a directory as fast as it can, and says which commits are durable. To be
 // killed.
-import { LmdbEngine } from "../../../src/db/adapters/index.ts";
+import { DiskEngine } from "../../../src/db/adapters/index.ts";
 import type { Write } from "../../../src/db/mvcc/index.ts";
 
 const [directory = ""] = process.argv.slice(2);
-const engine = new LmdbEngine(directory, {
+const engine = new DiskEngine(directory, {
   onFailure: (error) => {
     throw error;
   },

@@ -10,7 +10,7 @@ const PRELUDE = `
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { Client } from "./src/client/index.ts";
-import { freeBytes, LmdbEngine } from "./src/db/adapters/index.ts";
+import { freeBytes, DiskEngine } from "./src/db/adapters/index.ts";
 import { Cluster } from "./test/support/cluster/cluster.ts";
 import { runKeelson } from "./test/support/run-program.ts";
 const [dir, elsewhere] = process.argv.slice(1);
@@ -38,7 +38,7 @@ test("creating a store on a full disk throws instead of crashing the process", {
     `
     for (const kib of [8, 4, 0]) {
       leave(kib * 1024);
-      assert.throws(() => new LmdbEngine(dir + "/store", { onFailure: assert.fail }), /ENOSPC/);
+      assert.throws(() => new DiskEngine(dir + "/store", { onFailure: assert.fail }), /ENOSPC/);
     }`,
   );
 });
@@ -47,7 +47,7 @@ test("a defragmentation frees its copy if the disk fills up meanwhile", { skip }
   onVolume(
     40,
     `
-    const engine = new LmdbEngine(dir + "/store", { onFailure: assert.fail });
+    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail });
     for (let at = 1; at <= 12; at++) engine.commit([{ table: "key", key: Uint8Array.of(at), value: new Uint8Array(MIB) }]);
     await engine.flushed();
     const before = { bytes: freeBytes(dir), files: files() };

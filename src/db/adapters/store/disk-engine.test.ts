@@ -7,10 +7,10 @@ import { describeEngine } from "../../../../test/db/mvcc/engine-conformance.ts";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng } from "../../../base/index.ts";
 import { type Engine, MemoryEngine, SnapshotLoader, Store, type Write } from "../../mvcc/index.ts";
-import { LmdbEngine } from "./lmdb-engine.ts";
+import { DiskEngine } from "./disk-engine.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
-const opened: LmdbEngine[] = [];
+const opened: DiskEngine[] = [];
 const scratch = temporaryDirectory();
 let directories = 0;
 
@@ -18,9 +18,9 @@ after(async () => {
   for (const engine of opened) await engine.close();
 });
 
-function openEngine(directory = path.join(scratch, String(directories++)), viewMsMax?: number): LmdbEngine {
+function openEngine(directory = path.join(scratch, String(directories++)), viewMsMax?: number): DiskEngine {
   const onFailure = (error: Error): void => assert.fail(error);
-  const engine = new LmdbEngine(directory, { onFailure, ...(viewMsMax !== undefined && { viewMsMax }) });
+  const engine = new DiskEngine(directory, { onFailure, ...(viewMsMax !== undefined && { viewMsMax }) });
   opened.push(engine);
   return engine;
 }
@@ -80,7 +80,7 @@ test(`reads are those of the engine in memory, whatever of the commits is visibl
 
 test("what was flushed is found when the engine is opened again", async () => {
   const directory = path.join(scratch, "again");
-  const first = new LmdbEngine(directory, { onFailure: (error) => assert.fail(error) });
+  const first = new DiskEngine(directory, { onFailure: (error) => assert.fail(error) });
   first.commit(Array.from({ length: 5000 }, (_, n) => put(n, "one")));
   first.commit([put(7, "two"), { table: "key", key: key(8), value: undefined }]);
   await first.close();
@@ -196,12 +196,12 @@ test("a store on lmdb goes into a stream and comes out of it the same", async ()
 
 test("a file that was cut off, or is none of lmdb's, is refused with a clear error", async () => {
   const directory = path.join(scratch, "cut");
-  const whole = new LmdbEngine(directory, { onFailure: (error) => assert.fail(error) });
+  const whole = new DiskEngine(directory, { onFailure: (error) => assert.fail(error) });
   whole.commit(Array.from({ length: 2000 }, (_, n) => put(n, "x".repeat(100))));
   await whole.close();
   const file = path.join(directory, "1.mdb");
   const { size } = statSync(file);
-  const open = (): unknown => new LmdbEngine(directory, { onFailure: (error) => assert.fail(error) });
+  const open = (): unknown => new DiskEngine(directory, { onFailure: (error) => assert.fail(error) });
   const page = readFileSync(file).readUInt32LE(48); // the system's page size, from the first meta page
   for (const length of [size - page, Math.floor(size / 2), 3 * page, 2 * page]) {
     truncateSync(file, length);

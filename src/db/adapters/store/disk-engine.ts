@@ -7,11 +7,11 @@ import { assert, messageOf } from "../../../base/index.ts";
 import type { Bounds, Engine, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
 import { makeDirectory, sync, syncNow } from "../directories.ts";
+import { type EngineSizes, LmdbFile } from "../lmdb/lmdb-file.ts";
+import { discardCopy } from "../lmdb/lmdb-space.ts";
 import { storageError } from "../storage-errors.ts";
-import { copyRows } from "./lmdb-copy.ts";
-import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
-import { discardCopy } from "./lmdb-space.ts";
-import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";
+import { copyRows } from "./copy-rows.ts";
+import { DiskView, getFrom, rangeFrom } from "./disk-view.ts";
 import { PendingRows } from "./pending-rows.ts";
 
 /**
@@ -22,7 +22,7 @@ const TRANSACTION_ROWS_MAX = 5000;
 /** An open view keeps old pages from being reused, so an unused one is closed after this time. */
 const DEFAULT_VIEW_MS_MAX = 3_600_000;
 
-export interface LmdbEngineOptions {
+export interface DiskEngineOptions {
   /**
    * Called for the first transaction that can't be written or flushed. It isn't known what is durable, so the process
    * must stop.
@@ -39,7 +39,7 @@ export interface LmdbEngineOptions {
  * A directory with one file `<generation>.mdb`; defragmenting creates the next generation. `commit` returns
  * immediately: one transaction is written and flushed at a time, and commits made meanwhile go into the next one.
  */
-export class LmdbEngine implements Engine {
+export class DiskEngine implements Engine {
   private readonly directory: string;
   private readonly onFailure: (error: StorageError) => void;
   private readonly viewMsMax: number;
@@ -55,13 +55,13 @@ export class LmdbEngine implements Engine {
   private defragmenting: Promise<void> | undefined;
   private failure: StorageError | undefined;
   private waiting: (() => void)[] = [];
-  private readonly views = new Set<LmdbView>();
+  private readonly views = new Set<DiskView>();
   private closed = false;
 
   /** Opens the engine in `directory`, or creates it. Throws StorageError. */
   constructor(
     directory: string,
-    { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined }: LmdbEngineOptions,
+    { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined }: DiskEngineOptions,
   ) {
     this.isReadOnly = isReadOnly;
     this.onCommit = onCommit;
@@ -111,7 +111,7 @@ export class LmdbEngine implements Engine {
   view(): EngineView {
     const file = this.file;
     const transaction = file.read();
-    const view = new LmdbView({ file, pending: this.pending, transaction }, this.viewMsMax, () => {
+    const view = new DiskView({ file, pending: this.pending, transaction }, this.viewMsMax, () => {
       this.views.delete(view);
     });
     this.views.add(view);

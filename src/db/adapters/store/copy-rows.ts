@@ -5,8 +5,8 @@
 import { dirname } from "node:path";
 import { type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import type { StorageError } from "../../wal/index.ts";
-import { LmdbFile } from "./lmdb-file.ts";
-import { requireSpaceForCopy, sizeOf } from "./lmdb-space.ts";
+import { LmdbFile } from "../lmdb/lmdb-file.ts";
+import { requireSpaceForCopy, sizeOf } from "../lmdb/lmdb-space.ts";
 
 /** The approximate size of one transaction. It bounds both memory and the time spent reading in one turn. */
 const TRANSACTION_BYTES = 2 * 1024 * 1024;

@@ -1,7 +1,7 @@
 // Reads from an lmdb engine: the rows of the file, overlaid with the commits that aren't visible in it yet.
 import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
-import type { LmdbFile, ReadTransaction } from "./lmdb-file.ts";
+import type { LmdbFile, ReadTransaction } from "../lmdb/lmdb-file.ts";
 import type { PendingRows } from "./pending-rows.ts";
 
 /** The file, and the pending commits on top of it. */
@@ -28,7 +28,7 @@ export function rangeFrom({ file, pending, transaction }: Source, table: Table, 
 }
 
 /** A read-only snapshot of an engine. It closes itself after a period without reads; later reads throw StorageError. */
-export class LmdbView implements EngineView {
+export class DiskView implements EngineView {
   private source: Required<Source> | undefined;
   private readonly timer: NodeJS.Timeout;
   private wasRead = false;

@@ -6,9 +6,9 @@ import { assert } from "../../../base/index.ts";
 import type { Engines } from "../../replica/index.ts";
 import type { Identity } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
+import type { EngineSizes } from "../lmdb/lmdb-file.ts";
 import { withStorageError } from "../storage-errors.ts";
-import { LmdbEngine, type LmdbEngineOptions } from "./lmdb-engine.ts";
-import type { EngineSizes } from "./lmdb-file.ts";
+import { DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
 import { claimDirectory, isVersionFile, requireOwner } from "./version-file.ts";
 
 const NAME = /^[a-z0-9-]{1,40}$/;
@@ -17,8 +17,8 @@ const REMOVED = ".removed";
 
 export class EngineDirectory implements Engines {
   private readonly directory: string;
-  private readonly options: LmdbEngineOptions;
-  private readonly openEngines = new Map<string, LmdbEngine>();
+  private readonly options: DiskEngineOptions;
+  private readonly openEngines = new Map<string, DiskEngine>();
   /** Removed engines that are still being closed. */
   private readonly closing = new Set<Promise<void>>();
 
@@ -26,7 +26,7 @@ export class EngineDirectory implements Engines {
    * Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError,
    * StorageError.
    */
-  constructor(directory: string, { identity, ...options }: LmdbEngineOptions & { readonly identity: Identity }) {
+  constructor(directory: string, { identity, ...options }: DiskEngineOptions & { readonly identity: Identity }) {
     this.directory = path.resolve(directory);
     this.options = options;
     withStorageError(`open the store in ${this.directory}`, () => {
@@ -42,10 +42,10 @@ export class EngineDirectory implements Engines {
     return names.filter((name) => !isVersionFile(name) && NAME.test(name));
   }
 
-  open(name: string): LmdbEngine {
+  open(name: string): DiskEngine {
     assert(NAME.test(name), "an engine's name has lower-case letters, digits and -");
     assert(!this.openEngines.has(name), "an engine is opened once at a time");
-    const engine = new LmdbEngine(path.join(this.directory, name), this.options);
+    const engine = new DiskEngine(path.join(this.directory, name), this.options);
     this.openEngines.set(name, engine);
     return engine;
   }
@@ -78,7 +78,7 @@ export class EngineDirectory implements Engines {
   }
 
   /**
-   * Returns the unused space of all open engines to the file system. See `LmdbEngine.defragment`.
+   * Returns the unused space of all open engines to the file system. See `DiskEngine.defragment`.
    */
   async defragment(reserveBytes?: () => number): Promise<void> {
     for (const [name, engine] of [...this.openEngines]) {
