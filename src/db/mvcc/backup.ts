@@ -7,7 +7,7 @@ import { bytesOf, compareBytes, textOf } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { decodeLease, encodeLease } from "./lease-record.ts";
 import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
-import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
+import { COMMIT_BYTES, type Engine, type EngineView, type Row, type Write } from "./storage/engine.ts";
 import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 
 /**
@@ -17,8 +17,6 @@ import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 const BUCKETS = ["key", "lease", "meta"];
 /** The names of the compaction revisions in "meta". etcd encodes their values as revision keys. */
 const COMPACTION_NAMES: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
-/** A restore commits after this many bytes. */
-const COMMIT_BYTES = 4 * 1024 * 1024;
 
 /** The bucket that records where and when the backup was taken. etcd ignores it, and a restore does not copy it. */
 const ORIGIN_BUCKET = "keelson";

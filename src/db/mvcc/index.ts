@@ -40,6 +40,8 @@ export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
 export {
   type Bounds,
+  COMMIT_BYTES,
+  DELETION_DISK_BYTES,
   type Engine,
   type EngineReader,
   type EngineView,

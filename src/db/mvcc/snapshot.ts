@@ -3,7 +3,7 @@
 
 import { concatBytes, crc32c, viewOf } from "../../base/index.ts";
 import { bytesOf, compareBytes, NO_BYTES } from "./bytes.ts";
-import { type Engine, type EngineView, TABLES, type Write } from "./storage/engine.ts";
+import { COMMIT_BYTES, type Engine, type EngineView, TABLES, type Write } from "./storage/engine.ts";
 
 const MAGIC = bytesOf("KEELSNAP");
 const FORMAT_VERSION = 1;
@@ -16,7 +16,6 @@ const END_OF_ROWS = 0xff;
 const TRAILER_BYTES = 5;
 /** A loader commits after this many rows or bytes. */
 const COMMIT_ROWS = 10_000;
-const COMMIT_BYTES = 4 * 1024 * 1024;
 
 /**
  * Streams the rows of `view` in chunks of about `chunkBytes`. Rows of the "key" table from `keysTo` on are left out.

@@ -33,6 +33,7 @@ export type StoreReader = Readonly<
     | "memoryBytes"
     | "operations"
     | "pendingWrites"
+    | "unflushedBytes"
     | "unflushedCommits"
     | "durableAppliedIndex"
   >

@@ -25,6 +25,18 @@ export interface Write {
   readonly value: Uint8Array | undefined;
 }
 
+/**
+ * The preferred maximum size of a commit. An engine may write a commit twice, first to a journal and then to its final
+ * place, so a larger commit would need more free disk space.
+ */
+export const COMMIT_BYTES = 4 * 1024 * 1024;
+
+/**
+ * The free disk space that a deletion may need until its commit is flushed. An engine rewrites the page that holds the
+ * row, and sometimes a neighbouring page or a page of the index.
+ */
+export const DELETION_DISK_BYTES = 16 * 1024;
+
 export interface EngineReader {
   get(table: Table, key: Uint8Array): Uint8Array | undefined;
   /** The rows within `bounds` in the order of their keys. Finish or abandon the iteration before the next commit. */

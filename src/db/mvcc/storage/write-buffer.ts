@@ -4,7 +4,16 @@ import { bytesOf, compareBytes, type KeyText, textOf } from "../bytes.ts";
 import type { StoredKeyValue } from "../key-value.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
 import { AppendedRows } from "./appended-rows.ts";
-import { type Bounds, type Engine, type EngineReader, type Row, TABLES, type Table, type Write } from "./engine.ts";
+import {
+  type Bounds,
+  COMMIT_BYTES,
+  type Engine,
+  type EngineReader,
+  type Row,
+  TABLES,
+  type Table,
+  type Write,
+} from "./engine.ts";
 import { rowsAfter } from "./sorted-writes.ts";
 
 type Pending = SortedMap<Uint8Array, Write>;
@@ -155,7 +164,7 @@ export class WriteBuffer implements EngineReader {
   commitAhead(rowCount: number): boolean {
     const end = this.ahead + rowCount;
     if (this.appended.length < end) return false;
-    this.engine.commit([...this.appended.between(this.ahead, end)]);
+    this.engine.commit(this.commitLeading(this.appended.between(this.ahead, end)));
     this.ahead = end;
     if (2 * end >= this.appended.length) this.dropAppended(end);
     return true;
@@ -165,13 +174,33 @@ export class WriteBuffer implements EngineReader {
     const checksum = new Uint8Array(4);
     new DataView(checksum.buffer).setUint32(0, this._checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
-    const writes = [...this.appended.between(this.ahead, this.appended.length)];
+    const writes = this.commitLeading(this.appended.between(this.ahead, this.appended.length));
     this.dropAppended(this.appended.length);
     for (const table of TABLES) {
       this.pending[table].forEachPair((_, write) => void writes.push(write));
       this.pending[table].clear();
     }
     this.engine.commit(writes);
+  }
+
+  /**
+   * Splits appended rows into chunks of up to COMMIT_BYTES. Commits all but the last chunk, which it returns. This is
+   * safe for the same reason as `commitAhead`.
+   */
+  private commitLeading(rows: Iterable<Write>): Write[] {
+    let chunk: Write[] = [];
+    let chunkBytes = 0;
+    for (const row of rows) {
+      const rowBytes = row.value?.length ?? 0;
+      if (chunk.length > 0 && chunkBytes + rowBytes > COMMIT_BYTES) {
+        this.engine.commit(chunk);
+        chunk = [];
+        chunkBytes = 0;
+      }
+      chunk.push(row);
+      chunkBytes += rowBytes;
+    }
+    return chunk;
   }
 
   /** Returns the summary of a row, or undefined if the row does not exist. */

@@ -3,14 +3,13 @@
 // The leader does not announce the size of its store, so the free space is checked before each chunk. If it runs low,
 // the follower deletes the partial store. It accepts the next transfer when more space is free, or after a long pause,
 // because the leader's store may have shrunk.
+import { COMMIT_BYTES } from "../../mvcc/index.ts";
 import type { Engines } from "../engines.ts";
 import type { ReplicaObserver } from "../observer.ts";
 
 const MIB = 1024 * 1024;
 /** The space that must stay free for a log segment, and for a commit of the store in use. */
 const RESERVE_BYTES = 20 * MIB;
-/** Received chunks are written to disk in commits of about this size. */
-const COMMIT_BYTES = 4 * MIB;
 /** In the worst case, a row takes this multiple of its size on disk. */
 const STORED_FACTOR = 3;
 /** How long to wait after a transfer did not fit, unless enough space becomes free earlier. */
