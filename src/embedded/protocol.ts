@@ -118,8 +118,11 @@ export type Report =
   | LogReport;
 
 export type Request =
-  /** The application wants to use this member. `process` is its ProcessIdentity, formatted by `nameOf`. */
-  | { readonly type: "attach"; readonly process?: string }
+  /**
+   * The application wants to use this member. `process` is its ProcessIdentity, formatted by `nameOf`. Releases before
+   * 0.6.0 omit `opensSqlite`, because their own members cannot open a SQLite store.
+   */
+  | { readonly type: "attach"; readonly process?: string; readonly opensSqlite?: true }
   /** The application detaches. If it was the last one, the connection stays open until the member has exited. */
   | { readonly type: "stop" }
   /** The application has a newer version of the package, and asks the member to exit so that it can be replaced. */

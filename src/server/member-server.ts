@@ -51,7 +51,7 @@ export interface ServerEvents {
   readOnly?(): void;
 }
 
-export interface StartOptions extends ClientSideOptions {
+export interface StartOptions extends ClientSideOptions, Pick<MemberHost, "isSharedWithOlderRelease"> {
   readonly events: ServerEvents;
 }
 
@@ -173,12 +173,14 @@ interface HostParts extends StartOptions, ClientSide {
 }
 
 /** Connects a member to this process's clock, random source, API server and monitoring. */
-function processAsHost({ storage, peers, api, monitoring, log, events, onAssembled }: HostParts): MemberHost {
+function processAsHost(parts: HostParts): MemberHost {
+  const { storage, peers, api, monitoring, log, events, onAssembled, isSharedWithOlderRelease } = parts;
   return {
     clock: systemClock,
     random: { uint32: () => randomBytes(4).readUInt32LE() },
     storage,
     peers,
+    isSharedWithOlderRelease,
     api: {
       serve(member) {
         onAssembled(member.replica);

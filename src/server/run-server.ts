@@ -14,10 +14,10 @@ import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
-import { isDiskFull, requireStorageEngine, startError } from "./storage/errors.ts";
+import { isDiskFull, startError } from "./storage/errors.ts";
 import { reclaimDiskSpace } from "./storage/reclaim-space.ts";
 
-export interface RunOptions {
+export interface RunOptions extends Pick<StartOptions, "isSharedWithOlderRelease"> {
   /** Ignored settings, for the log. */
   readonly warnings: readonly string[];
   /** The version of this program. */
@@ -41,9 +41,8 @@ const PREDECESSOR_MS = 2000;
  */
 export async function runServer(
   configured: ServerConfig,
-  { warnings, version, events, ownerGone, isEmbedded = false, logReader }: RunOptions,
+  { warnings, version, events, ownerGone, isEmbedded = false, logReader, isSharedWithOlderRelease }: RunOptions,
 ): Promise<number> {
-  requireStorageEngine();
   const { config, warnings: ofLimits } = fitToLimits(configured);
   const memberLog = openLog(config, logReader);
   const log = memberLog.logger;
@@ -53,7 +52,7 @@ export async function runServer(
   const stopRequested = Promise.race(isEmbedded ? [ownerGone] : [firstSignal(log), ownerGone]);
   collectBuffers(memoryBudget().bufferBytes);
   const { droppedLines: droppedLogLines, accessed } = memberLog;
-  const options = { log, droppedLogLines, accessed, repairs: new Repairs(), version, events };
+  const options = { log, droppedLogLines, accessed, repairs: new Repairs(), version, events, isSharedWithOlderRelease };
   const start = isEmbedded ? startEmbeddedServer : startOwnServer;
   const ending = await runAndRejoin(config, { files: NODE_FILES, log }, (sawLeader) =>
     run(config, options, { start, stopRequested, sawLeader }),

@@ -1,5 +1,5 @@
 // Durable directories. A file's name survives a crash only after its directory has been synced.
-import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync } from "node:fs";
+import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync, statSync } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
@@ -33,6 +33,11 @@ export const FULL_BYTES = 4 * 1024 * 1024;
 export function diskFullMessage(directory: string): string | undefined {
   const room = freeBytes(directory);
   return room < FULL_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
+}
+
+/** Returns the size of a file in bytes, or 0 if it is missing. */
+export function sizeOf(file: string): number {
+  return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 }
 
 /** Syncs a directory, or a file, synchronously. Meant for start-up. */

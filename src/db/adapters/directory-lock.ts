@@ -1,8 +1,7 @@
 // The lock that admits one process at a time to a data directory. It is a kernel lock, so it is released however the
 // process exits.
 //
-// lmdb's own lock won't do, because it admits several processes. Nor will a file with a process id, which means nothing
-// in another container.
+// A file with a process id would not work, because the id means nothing in another container.
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import path from "node:path";
@@ -11,7 +10,9 @@ import { inheritOwnerNow } from "../../platform/files/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
 import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
-import { storageError } from "./storage-errors.ts";
+import { loadSqlite } from "./sqlite/load-sqlite.ts";
+import { SQLITE_BUSY, SQLITE_NOTADB } from "./sqlite/sqlite-errors.ts";
+import { storageError, withStorageError } from "./storage-errors.ts";
 
 /**
  * The lock file: an empty SQLite database with a transaction that stays open. Node has no API for file locks, and
@@ -22,9 +23,6 @@ const LOCK_FILE = "lock.db";
 /** Names the process that holds the lock, for error messages. Versions before `lock.db` lock this file itself. */
 const HOLDER_FILE = "lock";
 const FILE_MODE = 0o600;
-/** By their texts, because Deno's errors lack SQLite's code. */
-const SQLITE_BUSY = "database is locked";
-const SQLITE_NOTADB = "file is not a database";
 
 /** Keeps the databases reachable. Garbage collection would close them, and release their locks. */
 const held = new Set<DatabaseSync>();
@@ -142,13 +140,8 @@ function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): Datab
 }
 
 function sqliteFor(locked: string): typeof import("node:sqlite") {
-  const sqlite = process.getBuiltinModule("node:sqlite");
-  // Some builds of Node lack it. A weaker lock could miss a process that has this one.
-  if (sqlite === undefined)
-    throw new StorageError(
-      `cannot lock ${locked}: this build of Node (${process.execPath}) has no node:sqlite; run Keelson with another one, for example from nodejs.org`,
-    );
-  return sqlite;
+  // There is no fallback, because a weaker lock could miss a process that has this one.
+  return withStorageError(`lock ${locked}`, loadSqlite);
 }
 
 function unlock(database: DatabaseSync | undefined): void {

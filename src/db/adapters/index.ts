@@ -4,10 +4,6 @@
 export { diskFullMessage, freeBytes, makeDirectory, replaceFile, syncNow } from "./directories.ts";
 export { type DirectoryLock, isLockFile, lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";
 export { DiskShell } from "./disk-shell.ts";
-export type { EngineSizes } from "./lmdb/lmdb-file.ts";
-export { estimateDataBytes, requireSpaceForCopy } from "./lmdb/lmdb-space.ts";
-export { loadLmdb } from "./lmdb/load-lmdb.ts";
-export { truncateUnused } from "./lmdb/page-checks.ts";
 export { NodeDisk } from "./node-disk.ts";
 export { isOutOfSpace } from "./out-of-space.ts";
 export { ClusterSecret, SECRET_CHARS_MIN } from "./peers/cluster-secret.ts";
@@ -22,6 +18,7 @@ export {
 } from "./peers/sockets.ts";
 export type { PeerStatistics } from "./peers/statistics.ts";
 export { TcpTransport, type TransportOptions } from "./peers/tcp-transport.ts";
+export { estimateDataBytes } from "./sqlite/schema.ts";
 export {
   ADDRESS_PARTS,
   mapBytes,
@@ -29,6 +26,8 @@ export {
   STORE_BYTES_MAX,
   softLimitBytes,
 } from "./store/address-space.ts";
+export { requireSpaceForCopy } from "./store/copy-rows.ts";
 export { DiskEngine, type DiskEngineOptions } from "./store/disk-engine.ts";
 export { EngineDirectory } from "./store/engine-directory.ts";
+export type { EngineSizes } from "./store/store-file.ts";
 export { monotonicMs, systemClock } from "./system-clock.ts";

@@ -36,7 +36,7 @@ import {
 } from "./errors.ts";
 import { LeaderTracker, NO_LEADER } from "./leader-tracker.ts";
 import { LogReplay } from "./log-replay.ts";
-import type { EngineMaintenance, PeerLinks } from "./ports.ts";
+import type { ConversionLimits, EngineMaintenance, PeerLinks, StoreFormat } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 import { nextTurn, sleep } from "./sleep.ts";
 import { defragmentEngines } from "./space/defragment-engines.ts";
@@ -243,6 +243,17 @@ export class ReplicatedMember implements Member {
   /** Resolves with an explanation if another cluster lists this member and takes precedence over this cluster. */
   async conflict(): Promise<string | undefined> {
     return await this.peers.conflict();
+  }
+
+  /** Undefined if the store is in memory. */
+  get storeFormat(): StoreFormat | undefined {
+    return this.engines.format;
+  }
+
+  /** Converts the store to SQLite. See EngineMaintenance.convert. */
+  async convertStore(limits: ConversionLimits): Promise<void> {
+    assert(this.engines.convert !== undefined, "only a store on disk is converted");
+    await this.disk.suspendDuring(this.engines.convert(limits));
   }
 
   status(): MemberStatus {

@@ -9,7 +9,14 @@
 // Time, randomness, storage and peers come from the host: src/server gives it real ones, src/lab/engine simulated ones.
 
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
-import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../replica/index.ts";
+import {
+  type Effects,
+  memberIdOf,
+  NEWEST_VERSION,
+  Replica,
+  type ReplicaOptions,
+  VERSION_WITH,
+} from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { Availability } from "./availability.ts";
 import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
@@ -47,6 +54,11 @@ export interface MemberHost {
   readonly observer?: MemberObserver;
   /** Formats a fatal error for the log, possibly with advice for the operator. Default: the error's message. */
   readonly explain?: (error: unknown) => string;
+  /**
+   * Whether a process of a release before 0.6.0 may be using this member, and may later start its own member with the
+   * same data. While it returns true, an lmdb store is not converted.
+   */
+  readonly isSharedWithOlderRelease?: (() => boolean) | undefined;
   /** See ReplicaOptions.createNode. */
   readonly createNode?: NonNullable<ReplicaOptions["createNode"]>;
 }
@@ -93,6 +105,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       ...replicaOptions(config, storage, host.random),
       logger: raftLogger(log, clock),
       clock: clockNote.restored,
+      versionMax: () => versionMaxOf(host),
       knownExpiry: leaseNote?.knownExpiry,
       observer: withSnapshotLog(holds.observing(observer.replica), host),
       ...(createNode && { createNode }),
@@ -152,6 +165,12 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       peers.close();
     },
   };
+}
+
+/** An older release rejects a newer cluster version just as it rejects a converted store, so both must wait. */
+function versionMaxOf({ storage, isSharedWithOlderRelease }: MemberHost): number {
+  const keepsOldFormat = isSharedWithOlderRelease?.() === true && storage.engines.format === "lmdb";
+  return keepsOldFormat ? VERSION_WITH.sqliteStores - 1 : NEWEST_VERSION;
 }
 
 interface Parts extends MemberHost {

@@ -2,7 +2,7 @@
 // docs/internals/replica.md.
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 export type { LeaseTtl } from "../mvcc/index.ts";
-export { NEWEST_VERSION } from "./cluster/cluster-version.ts";
+export { NEWEST_VERSION, VERSION_WITH } from "./cluster/cluster-version.ts";
 export {
   decodeProposal,
   encodeProposal,

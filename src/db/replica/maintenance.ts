@@ -11,7 +11,7 @@
 //   turn 6         the last 10,000 rows, "revision 8" and the applied index
 
 import type { LogIndex } from "../../raft/index.ts";
-import type { WatchableStore } from "../mvcc/index.ts";
+import { COMMIT_BYTES, DELETION_DISK_BYTES, type WatchableStore } from "../mvcc/index.ts";
 import type { ReplicaLimits } from "./options.ts";
 import { ScanBudget } from "./scan-budget.ts";
 
@@ -25,7 +25,7 @@ const COMMIT_SHARE = 1 / 8;
  * lengthen GC pauses.
  */
 const LONG_COMMAND_ROWS = 20_000;
-/** While more commits than this wait for the disk, a command writes no rows ahead. */
+/** While more commits than this wait for the disk, a command writes no rows ahead, and a scan on a tight disk pauses. */
 const COMMITS_WAITING_MAX = 8;
 
 type MaintenanceLimits = Pick<
@@ -51,6 +51,8 @@ export class Maintenance {
   private hasScanned = false;
   /** Whether a compaction scan has finished since the last commit. */
   private hasUncommittedScan = false;
+  /** The most deletions that a commit may have. Undefined if the disk has space for a commit of any usual size. */
+  private deletionsMax: number | undefined;
   private dueListener: () => void = () => undefined;
 
   /** While `isShortOfSpace` returns true, compaction scans run at full speed. */
@@ -78,12 +80,23 @@ export class Maintenance {
     this.dueListener = listener;
   }
 
+  /**
+   * Reports the free disk space. A compaction deletes rows from all over the store's file, so a commit of 5,000
+   * deletions can need 80 MiB for a moment. With less space than that, scans commit more often.
+   */
+  setFreeBytes(freeBytes: number): void {
+    const deletions = Math.floor(Math.max(freeBytes, COMMIT_BYTES) / DELETION_DISK_BYTES);
+    this.deletionsMax = deletions < this.limits.commitRows ? deletions : undefined;
+  }
+
   get isDue(): boolean {
     return this.mustCommit || this.areWatchersBehind || this.isScanDue;
   }
 
   private get isScanDue(): boolean {
-    if (this.watchable.store.compaction !== "running") return false;
+    const { compaction, unflushedCommits } = this.watchable.store;
+    if (compaction !== "running") return false;
+    if (this.deletionsMax !== undefined && unflushedCommits > COMMITS_WAITING_MAX) return false;
     return !this.scanBudget.isExhausted || this.isExpedited || this.isShortOfSpace();
   }
 
@@ -172,7 +185,10 @@ export class Maintenance {
     const { store } = this.watchable;
     const finishedBefore = store.finishedCompactRevision;
     const wasExpedited = this.isExpedited;
-    store.continueCompaction(this.limits.compactedRecords);
+    // The commit is due at half of the limit, so that the next chunk, of up to the other half, cannot exceed it.
+    const halfLimit = Math.floor((this.deletionsMax ?? Number.POSITIVE_INFINITY) / 2);
+    store.continueCompaction(Math.min(this.limits.compactedRecords, halfLimit));
+    if (store.pendingWrites > halfLimit) this.commitSoon();
     this.hasScanned = true;
     if (store.finishedCompactRevision === finishedBefore) return false;
     this.hasUncommittedScan = true;

@@ -124,7 +124,7 @@ export class Replica {
       cluster: () => state.cluster,
       auth: () => state.auth,
     };
-    this.writes = new Writes(this.context);
+    this.writes = new Writes(this.context, options.versionMax);
     this.reads = new Reads(this.context);
     this.leases = new Leases(this.context, this.writes.proposals, options.knownExpiry);
     this.leases.storeOpened(lastAppliedTermOf(opened.initial), now);
@@ -363,6 +363,7 @@ export class Replica {
    */
   setDiskSpace({ freeBytes, roomBytes }: { readonly freeBytes: number; readonly roomBytes: number }): void {
     this.freeBytes = freeBytes;
+    this.maintenance.setFreeBytes(freeBytes);
     this.writes.quota.diskRoomBytes = roomBytes;
   }
 

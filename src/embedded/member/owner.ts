@@ -15,6 +15,8 @@ export interface Owner {
   report(report: Report): Promise<void>;
   /** Handles a new connection to the control socket. Only a shared member has that socket. */
   readonly accept?: (socket: Socket) => void;
+  /** Whether an application of a release before 0.6.0 may be attached to this shared member. */
+  readonly isSharedWithOlderRelease?: () => boolean;
   /** Formats or forwards the member's log lines. If undefined, they go to the standard streams unchanged. */
   readonly logReader: LogReader | undefined;
   /** Registers a listener that is called whenever an application disconnects from a shared member without `stop`. */

@@ -103,8 +103,9 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
     if (how === "broken") await Promise.race([holders.releaseSoon(), delay(LAST_RELEASE_MS)]);
   });
   owner.onDisconnect?.(() => void holders.releaseSoon());
-  const { logReader } = owner;
-  const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, logReader };
+  const { logReader, isSharedWithOlderRelease } = owner;
+  const events = eventsOf(config, parts);
+  const options = { warnings, version, events, ownerGone, isEmbedded: true, logReader, isSharedWithOlderRelease };
   // The server resolves with an exit status, and the directory watch with the description of a problem.
   const ending = await Promise.race([runServer(config, options), watch.run(sockets, () => void holders.poll())]);
   if (typeof ending === "string") {

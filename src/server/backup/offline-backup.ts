@@ -10,7 +10,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { dataLayout, lockDataForReading, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
-import { requireStorageEngine, startError } from "../storage/errors.ts";
+import { startError } from "../storage/errors.ts";
 import { readLog, readNotes, readStores } from "../storage/read-only-files.ts";
 
 export interface OfflineBackup extends Backup {
@@ -42,7 +42,6 @@ export async function withOfflineBackup<Result>(
   config: ServerConfig,
   use: (backup: OfflineBackup) => Result | Promise<Result>,
 ): Promise<Result> {
-  requireStorageEngine();
   try {
     return await readBackup(config, use);
   } catch (error) {

@@ -37,7 +37,7 @@ import { askBy } from "../peers/index.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
 import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
-import { requireStorageEngine, startError } from "../storage/errors.ts";
+import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
 import { type BackupFile, hashOf, readAt } from "./backup-file.ts";
 import type { EtcdMember } from "./etcd-member.ts";
@@ -92,7 +92,6 @@ export async function restoreSnapshot(
     throw new ServerConfigError(
       "a backup can only be restored into a new cluster: --initial-cluster-state must be new",
     );
-  requireStorageEngine();
   const isDirectory = existsSync(source) && statSync(source).isDirectory();
   const backup = isDirectory ? openEtcdStore(source) : openBackup(source, options);
   try {

@@ -1,6 +1,5 @@
 // The running cluster of `keelson dev`: three supervised members, and the leader that they report.
 import type { MemberEvent } from "../process/parent.ts";
-import { requireStorageEngine } from "../storage/errors.ts";
 import { type ClusterPlan, type PlannedMember, requireFreePorts, savePlan, serveFlags } from "./cluster-plan.ts";
 import { ensureCertificates } from "./dev-certificates.ts";
 import { SupervisedMember } from "./supervised-member.ts";
@@ -15,9 +14,8 @@ export interface DevClusterListener {
   gaveUp(member: PlannedMember, stderr: string): void;
 }
 
-/** Checks lmdb and the ports, and creates the directory and its certificates. Throws ServerConfigError. */
+/** Checks the ports, and creates the directory and its certificates. Throws ServerConfigError. */
 export async function prepareCluster(plan: ClusterPlan): Promise<void> {
-  requireStorageEngine();
   await requireFreePorts(plan);
   savePlan(plan);
   const names = plan.members.map(({ name }) => name);

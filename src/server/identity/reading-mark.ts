@@ -1,5 +1,6 @@
-// A file that exists while the data files are being read. lmdb trusts its pages, and some kinds of damage crash the
-// process before it can report them. It has one byte for each start in a row that has begun to read.
+// A file that exists while the data files are being read. Some kinds of damage crash the process before it can report
+// them, such as a bad page in lmdb, or a read error in a memory-mapped file. The file has one byte for each consecutive
+// start that has begun to read.
 import { appendFileSync, existsSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";

@@ -32,6 +32,7 @@ export interface MemberSample {
   readonly storeRevision: number;
   readonly compactRevision: number;
   readonly liveKeys: number;
+  readonly storeFormat?: string | undefined;
   /** See Store.sizeBytes. */
   readonly storeBytes: number;
   readonly spaceUsed: ReplicaView["space"]["used"];
@@ -208,6 +209,12 @@ type LabelledReading = readonly [
 
 /** Gauges with the value 1 for each item that exists. */
 const LABELLED_READINGS: readonly LabelledReading[] = [
+  [
+    "keelson_store_engine_info",
+    ["engine"],
+    "1 for the storage engine in use.",
+    ({ storeFormat }) => (storeFormat === undefined ? [] : [{ engine: storeFormat }]),
+  ],
   [
     "etcd_network_known_peers",
     ["Local", "Remote"],

@@ -1,5 +1,5 @@
-// Member startup, shared by the real server and the simulator. It therefore imports neither lmdb nor the client
-// listeners. Start reading at open-member.ts.
+// Member startup, shared by the real server and the simulator. It therefore imports neither the engine nor the
+// client listeners. Start reading at open-member.ts.
 
 export { ServerConfigError } from "../config/config-error.ts";
 export type { StartConfig } from "../config/start-config.ts";

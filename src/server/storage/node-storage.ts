@@ -1,4 +1,4 @@
-// The storage adapters of a server: the log in real files, and the store in lmdb.
+// The storage adapters of a server: the log and the store in real files.
 import { DiskShell, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";

@@ -4,8 +4,9 @@ import { randomBytes } from "node:crypto";
 import { existsSync, globSync, rmSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { finish, isSystemError, messageOf } from "../../base/index.ts";
-import { freeBytes, NodeDisk, truncateUnused } from "../../db/adapters/index.ts";
+import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
+import { COMMIT_BYTES } from "../../db/mvcc/index.ts";
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
 import { CorruptionError, IncompatibleError, StorageError, Wal, type Work } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -49,8 +50,9 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
 /** Deletes temporary files, and trims the store and the log. Returns the free bytes that the unapplied entries need. */
 async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
   for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
-  for (const file of globSync("*/*.mdb.new", { cwd: layout.store })) rmSync(path.join(layout.store, file));
-  for (const file of globSync("*/*.mdb", { cwd: layout.store })) truncateUnused(path.join(layout.store, file));
+  const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
+  // After a failed sync, the store can show a commit that is not on the disk. Trimming the log up to it would lose data.
+  engines.recover();
   const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.
   const isTight = freeBytes(layout.wal) < FULL_SEGMENT_BYTES;
@@ -61,7 +63,6 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   };
   const { wal, recovered, repairs } = Wal.open(disk, options);
   if (recovered.created) return 0;
-  const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
   const { capacityBytes } = memoryBudget();
   const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
   if (isTight) cutPadding(layout.wal, wal, repairs);
@@ -69,8 +70,13 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
   const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
   const bytes = unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
-  const { bytesOnDisk, bytesInUse } = engines.sizes();
-  return STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse);
+  await engines.close();
+  engines.recover(); // a checkpoint that did not fit before may fit now
+  const { bytesOnDisk, bytesInUse, checkpointBytes } = engines.open(opened.engine).sizes();
+  const growthBytes = Math.max(0, STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse));
+  // SQLite writes each commit to its WAL first, which cannot use the free pages of the database.
+  const walBytes = engines.format === "sqlite" ? STORED_FACTOR * Math.min(bytes, COMMIT_BYTES) : 0;
+  return checkpointBytes + growthBytes + walBytes;
 }
 
 /** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that room. */

@@ -25,10 +25,10 @@ await commit(evenRows.map((row) => ({ table: "key", key: keyOf(row), value: unde
 for (let count = 0; count < 3; count++) await putRows(1);
 
 // The reader prevents lmdb from adding newly freed pages to the list.
-const reader = file.read();
+const reader = file.view();
 await putRows(Number(firstRows));
 for (let count = 0; count < SMALL_TRANSACTIONS; count++) await putRows(1);
-reader.done();
+reader.close();
 
 console.log(`${rows - [...file.range("key", {})].length} rows were deleted`);
 await file.close();

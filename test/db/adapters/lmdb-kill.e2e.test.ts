@@ -6,6 +6,7 @@ import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../../../src/base/index.ts";
 import { DiskEngine } from "../../../src/db/adapters/index.ts";
+import { LMDB } from "../../../src/db/adapters/lmdb/lmdb-format.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -39,7 +40,7 @@ test(`kill -9 loses no flushed commit and tears none (KEELSON_SEED=${seed}, KEEL
   let commits = 0;
   for (let kill = 0; kill < KILLS; kill++) {
     const flushed = await writeAndKill(directory, random.integer({ from: 0, to: 250 }));
-    const engine = new DiskEngine(directory, { onFailure: (error) => assert.fail(error) });
+    const engine = new DiskEngine(directory, { newFormat: LMDB, onFailure: (error) => assert.fail(error) });
     const [last, lease] = (["meta", "lease"] as const).map((table) =>
       Number(Buffer.from(engine.get(table, Buffer.from("last")) ?? "0")),
     );

@@ -1,10 +1,12 @@
 // A process that commits to an engine in a directory as fast as it can, and says which commits are durable. To be
 // killed.
 import { DiskEngine } from "../../../src/db/adapters/index.ts";
+import { LMDB } from "../../../src/db/adapters/lmdb/lmdb-format.ts";
 import type { Write } from "../../../src/db/mvcc/index.ts";
 
 const [directory = ""] = process.argv.slice(2);
 const engine = new DiskEngine(directory, {
+  newFormat: LMDB,
   onFailure: (error) => {
     throw error;
   },

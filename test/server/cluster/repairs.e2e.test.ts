@@ -35,7 +35,7 @@ function flipIn(files: string): void {
 
 const DAMAGES: Readonly<Record<string, (directory: string) => void>> = {
   "a bit of the log": (directory) => flipIn(`${directory}/wal/*.wal`),
-  "a bit of the store": (directory) => flipIn(`${directory}/store/*/*.mdb`),
+  "a bit of the store": (directory) => flipIn(`${directory}/store/*/*.sqlite`),
   "a store that crashes every start": (directory) => writeFileSync(`${directory}/reading`, "\n".repeat(3)),
   "a missing log": (directory) => rmSync(`${directory}/wal`, { recursive: true }),
   "a digit of the identity": (directory) => {

@@ -11,6 +11,8 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { Client } from "./src/client/index.ts";
 import { freeBytes, DiskEngine } from "./src/db/adapters/index.ts";
+import { LMDB } from "./src/db/adapters/lmdb/lmdb-format.ts";
+import { SQLITE } from "./src/db/adapters/sqlite/sqlite-format.ts";
 import { Cluster } from "./test/support/cluster/cluster.ts";
 import { runKeelson } from "./test/support/run-program.ts";
 const [dir, elsewhere] = process.argv.slice(1);
@@ -32,26 +34,27 @@ function onVolume(mib: number, code: string): void {
 
 const skip = withoutNamespaces;
 
-test("creating a store on a full disk throws instead of crashing the process", { skip }, () => {
-  onVolume(
-    4,
-    `
+for (const format of ["SQLITE", "LMDB"]) {
+  test(`${format}: creating a store on a full disk throws instead of crashing the process`, { skip }, () => {
+    onVolume(
+      4,
+      `
     for (const kib of [8, 4, 0]) {
       leave(kib * 1024);
-      assert.throws(() => new DiskEngine(dir + "/store", { onFailure: assert.fail }), /ENOSPC/);
+      assert.throws(() => new DiskEngine(dir + "/store", { onFailure: assert.fail, newFormat: ${format} }), /ENOSPC/);
     }`,
-  );
-});
+    );
+  });
 
-test("a defragmentation frees its copy if the disk fills up meanwhile", { skip }, () => {
-  onVolume(
-    40,
-    `
-    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail });
+  test(`${format}: a defragmentation frees its copy if the disk fills up meanwhile`, { skip }, () => {
+    onVolume(
+      40,
+      `
+    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, newFormat: ${format} });
     for (let at = 1; at <= 12; at++) engine.commit([{ table: "key", key: Uint8Array.of(at), value: new Uint8Array(MIB) }]);
     await engine.flushed();
     const before = { bytes: freeBytes(dir), files: files() };
-    // A negative reserve passes the check, so lmdb itself runs out of space, as under a disk quota.
+    // A negative reserve passes the check, so the engine itself runs out of space, as under a disk quota.
     for (const [reserve, error] of [[0, SHORTAGE], [-Infinity, /cannot write/]]) {
       let checks = 0;
       await assert.rejects(engine.defragment(() => { if (++checks === 4) leave(MIB / 2); return reserve }), error);
@@ -62,8 +65,9 @@ test("a defragmentation frees its copy if the disk fills up meanwhile", { skip }
     await engine.defragment();
     assert.equal([...engine.range("key", {})].length, 12);
     await engine.close();`,
-  );
-});
+    );
+  });
+}
 
 test("defragmentation, backups and a restore report the space that they need, and leave no copy", { skip }, () => {
   onVolume(
@@ -82,7 +86,7 @@ test("defragmentation, backups and a restore report the space that they need, an
     await client.put("still", "running");
     await cluster.member(0).stop();
     assert.match(await snapshot("save", dir + "/backup.db", "--data-dir=" + cluster.member(0).dataDir), SHORTAGE);
-    assert.deepEqual(files().filter((file) => /backup|mdb.new|^new.*mdb/.test(file)), []);`,
+    assert.deepEqual(files().filter((file) => /backup|sqlite.new|^new.*sqlite/.test(file)), []);`,
   );
 });
 

@@ -1,4 +1,4 @@
-// The locks and small files of a data directory. This index lets a simulation load them without lmdb.
+// The locks and small files of a data directory. This index lets a simulation load them without the engine.
 export { makeDirectory } from "../directories.ts";
 export {
   DirectoryInUseError,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
@@ -38,3 +38,33 @@ for (const keys of ["a", "ab"]) {
     await last.close();
   });
 }
+
+test("a truncated or foreign file is rejected with a clear error", async () => {
+  const file = path.join(temporaryDirectory(), "1.mdb");
+  const whole = open(file);
+  const keys = Array.from({ length: 2000 }, (_, n) => Buffer.from(`k${10_000 + n}`));
+  await whole.write([keys.map((key) => ({ table: "key", key, value: Buffer.alloc(100) }))]).flushed;
+  await whole.close();
+  const { size } = statSync(file);
+  const page = readFileSync(file).readUInt32LE(48); // the system's page size, from the first meta page
+  for (const length of [size - page, Math.floor(size / 2), 3 * page, 2 * page]) {
+    truncateSync(file, length);
+    assert.throws(() => open(file), {
+      name: "CorruptionError",
+      message: new RegExp(`it has ${length} bytes, but should have ${size}`),
+    });
+  }
+  const head = readFileSync(file);
+  for (const damaged of [
+    head.subarray(0, page),
+    head.subarray(0, 100),
+    Buffer.alloc(100_000, 7),
+    Buffer.alloc(100_000),
+  ]) {
+    writeFileSync(file, damaged);
+    assert.throws(() => open(file), {
+      name: "CorruptionError",
+      message: /1\.mdb: it does not begin as a store of lmdb does/,
+    });
+  }
+});

@@ -1,48 +1,108 @@
-// Defragmentation: copies an lmdb file row by row, which leaves out its unused pages.
-//
-// lmdb-js's own compacting copy (`backup`) writes a wrong free list about once in fifteen times. The next write to that
-// copy fails, or crashes the process (lmdb-js issue 198).
-import { dirname } from "node:path";
-import { type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
-import type { StorageError } from "../../wal/index.ts";
-import { LmdbFile } from "../lmdb/lmdb-file.ts";
-import { requireSpaceForCopy, sizeOf } from "../lmdb/lmdb-space.ts";
+// Copies a store's file row by row, which leaves out its unused pages and can change its format.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { messageOf } from "../../../base/index.ts";
+import { requireFreeBytes } from "../../../platform/files/index.ts";
+import { type EngineReader, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
+import { CorruptionError } from "../../wal/index.ts";
+import { FULL_BYTES } from "../directories.ts";
+import type { FileBuilder, FileFormat } from "./store-file.ts";
 
-/** The approximate size of one transaction. It bounds both memory and the time spent reading in one turn. */
-const TRANSACTION_BYTES = 2 * 1024 * 1024;
+/** The limits of one batch of rows. They bound both memory and the time spent reading in one event loop iteration. */
+const BATCH = { bytesMax: 2 * 1024 * 1024, rowsMax: 10_000 };
+/** Allows for interior pages, and for the pages that the transactions of a copy replace. */
+const COPY_FACTOR = 1.1;
+
+interface CopyProgress {
+  /** The size of the pages that hold the rows to copy. */
+  readonly dataBytes: number;
+  /** The current size of the copy. */
+  readonly writtenBytes: number;
+  /** The space to leave free for other files. */
+  readonly reserveBytes: number;
+}
+
+/** Throws ENOSPC unless the rest of a copy fits. Call it before each transaction, because other files grow too. */
+export function requireSpaceForCopy(directory: string, { dataBytes, writtenBytes, reserveBytes }: CopyProgress): void {
+  const copyBytes = Math.max(COPY_FACTOR * dataBytes, writtenBytes);
+  requireFreeBytes(directory, copyBytes + FULL_BYTES + reserveBytes, { writtenBytes });
+}
 
 /**
- * Creates the file at `path` with the rows of `from`, which must not change meanwhile. Durable when it resolves;
- * rejects with StorageError, or with ENOSPC as soon as the complete copy would leave less than `reserveBytes` free.
+ * Fills a new file with the rows of `source`, which must not change meanwhile. The file is durable when the promise
+ * resolves. `beforeBatch` can abort the copy by throwing. After any failure, the caller must delete the file.
  */
-export async function copyRows(from: LmdbFile, path: string, reserveBytes = (): number => 0): Promise<void> {
-  const dataBytes = from.sizes().bytesInUse;
-  const requireSpace = (): void =>
-    requireSpaceForCopy(dirname(path), { dataBytes, writtenBytes: sizeOf(path), reserveBytes: reserveBytes() });
-  requireSpace();
-  const failure = Promise.withResolvers<never>();
-  failure.promise.catch(() => undefined); // it may reject while nothing awaits it
-  const to = new LmdbFile(path, (error: StorageError) => failure.reject(error));
+export async function copyRows(source: EngineReader, builder: FileBuilder, beforeBatch: () => void): Promise<void> {
   try {
     for (const table of TABLES) {
-      for (const writes of transactionsOf(table, from.range(table, {}))) {
-        requireSpace();
-        await Promise.race([to.write([writes]).flushed, failure.promise]);
+      for (const writes of batchesOf(source, table)) {
+        beforeBatch();
+        await builder.append(writes);
       }
     }
-  } finally {
-    await Promise.race([to.close(), failure.promise]);
+    await builder.finish();
+  } catch (error) {
+    await builder.abort();
+    throw error;
   }
 }
 
-function* transactionsOf(table: Table, rows: Iterable<Row>): Generator<readonly Write[], void, undefined> {
-  let [writes, bytes]: [Write[], number] = [[], 0];
-  for (const [key, value] of rows) {
-    writes.push({ table, key, value });
-    bytes += key.length + value.length;
-    if (bytes < TRANSACTION_BYTES) continue;
-    yield writes;
-    [writes, bytes] = [[], 0];
+/**
+ * Reads a finished copy, and rejects unless it has exactly the rows of `source`. A damaged copy never causes a
+ * CorruptionError, because the store in use is intact. `beforeBatch` can abort the comparison by throwing.
+ */
+export async function verifyCopy(
+  source: EngineReader,
+  { path, format }: { readonly path: string; readonly format: FileFormat },
+  beforeBatch: () => void,
+): Promise<void> {
+  const copy = readingCopy(() => format.open(path, { isReadOnly: true, onFailure: () => undefined }));
+  try {
+    for (const table of TABLES) {
+      const rows = copy.range(table, {})[Symbol.iterator]();
+      const nextRow = (): Row | undefined => readingCopy(() => rows.next().value);
+      for (const batch of batchesOf(source, table)) {
+        beforeBatch();
+        const isEqual = batch.every((expected) => isSameRow(expected, nextRow()));
+        if (!isEqual) throw faultyCopy(`its table "${table}" differs from the original`);
+        await nextTurn();
+      }
+      if (nextRow() !== undefined) throw faultyCopy(`its table "${table}" has more rows than the original`);
+    }
+  } finally {
+    await copy.close();
   }
-  if (writes.length > 0) yield writes;
+}
+
+function readingCopy<Result>(read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    throw faultyCopy(error instanceof CorruptionError ? "it has a damaged page" : messageOf(error));
+  }
+}
+
+function faultyCopy(reason: string): Error {
+  return new Error(`the copy is faulty and was discarded: ${reason}; the original is unchanged, but check the disk`);
+}
+
+type Put = Write & { readonly value: Uint8Array };
+
+function isSameRow(expected: Put, row: Row | undefined): boolean {
+  if (row === undefined) return false;
+  const [key, value] = row;
+  return Buffer.compare(key, expected.key) === 0 && Buffer.compare(value, expected.value) === 0;
+}
+
+function* batchesOf(source: EngineReader, table: Table): Generator<readonly Put[], void, undefined> {
+  let batch: Put[] = [];
+  let bytes = 0;
+  for (const [key, value] of source.range(table, {})) {
+    batch.push({ table, key, value });
+    bytes += key.length + value.length;
+    if (bytes < BATCH.bytesMax && batch.length < BATCH.rowsMax) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  if (batch.length > 0) yield batch;
 }

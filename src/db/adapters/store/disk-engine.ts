@@ -1,24 +1,24 @@
-// The storage engine on lmdb. lmdb's thread writes the commits; until they are visible in the file, reads find them in
+// The storage engine on disk. Another thread writes the commits; until they are visible in the file, reads find them in
 // memory.
-import { readdirSync, rmSync } from "node:fs";
-import { rename } from "node:fs/promises";
-import path from "node:path";
 import { assert, messageOf } from "../../../base/index.ts";
 import type { Bounds, Engine, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
-import { makeDirectory, sync, syncNow } from "../directories.ts";
-import { type EngineSizes, LmdbFile } from "../lmdb/lmdb-file.ts";
-import { discardCopy } from "../lmdb/lmdb-space.ts";
+import { makeDirectory, sizeOf, sync, syncNow } from "../directories.ts";
+import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { storageError } from "../storage-errors.ts";
-import { copyRows } from "./copy-rows.ts";
+import { copyRows, requireSpaceForCopy, verifyCopy } from "./copy-rows.ts";
 import { DiskView, getFrom, rangeFrom } from "./disk-view.ts";
-import { PendingRows } from "./pending-rows.ts";
+import {
+  type Generation,
+  newestGeneration,
+  pathOf,
+  removeDatabase,
+  removeOthers,
+  renameDatabase,
+} from "./generations.ts";
+import { nextTransaction, PendingRows } from "./pending-rows.ts";
+import type { EngineSizes, FileFormat, StoreFile } from "./store-file.ts";
 
-/**
- * Pending commits share a transaction, up to about this many rows: lmdb-js queues a transaction in one turn, about 2 us
- * per row.
- */
-const TRANSACTION_ROWS_MAX = 5000;
 /** An open view keeps old pages from being reused, so an unused one is closed after this time. */
 const DEFAULT_VIEW_MS_MAX = 3_600_000;
 
@@ -33,11 +33,29 @@ export interface DiskEngineOptions {
   readonly isReadOnly?: boolean;
   /** A transaction is durable, `seconds` after it was started. */
   readonly onCommit?: (seconds: number) => void;
+  /** The format of a new engine. The default is SQLite. An existing engine keeps the format of its file. */
+  readonly newFormat?: FileFormat;
+}
+
+export interface ConversionOptions {
+  /** Returns the disk space that the copy must leave free. */
+  readonly reserveBytes: () => number;
+  /** Called between two batches of rows. It can abort the conversion by throwing. */
+  readonly beforeBatch: () => void;
+  /** Called when the copy is durable and verified, before it replaces the old file. */
+  readonly beforeSwitch: () => Promise<void>;
+}
+
+interface CopyOptions {
+  /** The estimated size of the copy. */
+  readonly dataBytes: number;
+  readonly reserveBytes: () => number;
+  readonly beforeBatch?: () => void;
 }
 
 /**
- * A directory with one file `<generation>.mdb`; defragmenting creates the next generation. `commit` returns
- * immediately: one transaction is written and flushed at a time, and commits made meanwhile go into the next one.
+ * A directory with one database file (generations.ts). `commit` returns immediately: one transaction is written and
+ * flushed at a time, and commits made meanwhile go into the next one.
  */
 export class DiskEngine implements Engine {
   private readonly directory: string;
@@ -45,24 +63,25 @@ export class DiskEngine implements Engine {
   private readonly viewMsMax: number;
   private readonly isReadOnly: boolean;
   private readonly onCommit: (seconds: number) => void;
-  private generation: number;
-  private file: LmdbFile;
+  private generation: Generation;
+  private file: StoreFile;
   /** Commits that may not be visible in the file yet, oldest first. */
   private pending: readonly PendingRows[] = [];
   private _commits = 0;
   private _flushedCommits = 0;
   private isWriting = false;
+  /** The defragmentation or conversion in progress. No transaction starts meanwhile. */
+  private copying: Promise<void> | undefined;
+  /** The requested defragmentation, which may still be waiting for a conversion. Concurrent callers share it. */
   private defragmenting: Promise<void> | undefined;
   private failure: StorageError | undefined;
   private waiting: (() => void)[] = [];
-  private readonly views = new Set<DiskView>();
+  private readonly views = new Map<DiskView, StoreFile>();
   private closed = false;
 
   /** Opens the engine in `directory`, or creates it. Throws StorageError. */
-  constructor(
-    directory: string,
-    { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined }: DiskEngineOptions,
-  ) {
+  constructor(directory: string, options: DiskEngineOptions) {
+    const { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined } = options;
     this.isReadOnly = isReadOnly;
     this.onCommit = onCommit;
     this.directory = directory;
@@ -74,14 +93,18 @@ export class DiskEngine implements Engine {
     };
     try {
       if (!isReadOnly) makeDirectory(directory);
-      this.generation = newestGeneration(directory);
-      this.file = new LmdbFile(fileOf(directory, this.generation), this.onFailure);
+      this.generation = newestGeneration(directory) ?? { number: 1, format: options.newFormat ?? SQLITE };
+      this.file = this.openFile(this.generation);
       if (isReadOnly) return;
+      syncNow(directory); // the name of the newest file must be durable before an older file is deleted
       removeOthers(directory, this.generation);
-      syncNow(directory);
     } catch (error) {
       throw storageError(`open the store in ${directory}`, error);
     }
+  }
+
+  get format(): FileFormat {
+    return this.generation.format;
   }
 
   get commits(): number {
@@ -109,12 +132,10 @@ export class DiskEngine implements Engine {
   }
 
   view(): EngineView {
-    const file = this.file;
-    const transaction = file.read();
-    const view = new DiskView({ file, pending: this.pending, transaction }, this.viewMsMax, () => {
+    const view = new DiskView({ file: this.file.view(), pending: this.pending }, this.viewMsMax, () => {
       this.views.delete(view);
     });
-    this.views.add(view);
+    this.views.set(view, this.file);
     return view;
   }
 
@@ -131,22 +152,36 @@ export class DiskEngine implements Engine {
   /**
    * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile
    * wait. Rejects with StorageError if the copy can't be made, or would leave less than `reserveBytes` free; the
-   * engine then continues with the old file. A failure to sync or open the finished copy also goes to `onFailure`.
+   * engine then continues with the old file. A failure to switch to the finished copy also goes to `onFailure`.
    */
-  async defragment(reserveBytes?: () => number): Promise<void> {
-    this.defragmenting ??= this.replaceWithCopy(reserveBytes).finally(() => {
-      this.defragmenting = undefined;
-      this.writeNext();
-    });
+  async defragment(reserveBytes = (): number => 0): Promise<void> {
+    const writeCopy = (path: string): Promise<void> =>
+      this.copyTo(path, this.format, { dataBytes: this.sizes().bytesInUse, reserveBytes });
+    this.defragmenting ??= this.withoutWrites(() => this.replaceFile("defragment", this.format, writeCopy)).finally(
+      () => {
+        this.defragmenting = undefined;
+      },
+    );
     return this.defragmenting;
+  }
+
+  /** Like `defragment`, but the new file is a SQLite file, and it is compared with the old file before the switch. */
+  async convert({ reserveBytes, beforeBatch, beforeSwitch }: ConversionOptions): Promise<void> {
+    const writeCopy = async (path: string): Promise<void> => {
+      const dataBytes = this.file.convertedBytes?.() ?? this.sizes().bytesInUse;
+      await this.copyTo(path, SQLITE, { dataBytes, reserveBytes, beforeBatch });
+      await verifyCopy(this.file, { path, format: SQLITE }, beforeBatch);
+      await beforeSwitch();
+    };
+    await this.withoutWrites(() => this.replaceFile("convert", SQLITE, writeCopy));
   }
 
   /** Waits until everything is durable, and closes the files. Closes open views, too. */
   async close(): Promise<void> {
-    await this.defragmenting?.catch(() => undefined);
+    while (this.copying !== undefined) await this.copying.catch(() => undefined);
     if (!this.isReadOnly) await this.flushed();
     this.closed = true;
-    for (const view of this.views) view.close();
+    for (const view of this.views.keys()) view.close();
     await this.file.close();
   }
 
@@ -154,26 +189,22 @@ export class DiskEngine implements Engine {
   async abandon(): Promise<void> {
     this.closed = true;
     this.pending = [];
-    await this.defragmenting?.catch(() => undefined);
+    this.file.markDeleted?.();
+    while (this.copying !== undefined) await this.copying.catch(() => undefined);
     while (this.isWriting) await this.nextFlush();
-    await Promise.all([...this.views].map((view) => view.closed));
-    await this.file.close();
+    await this.closeAfterViews(this.file);
+  }
+
+  private openFile(generation: Generation): StoreFile {
+    const { onFailure, isReadOnly } = this;
+    return generation.format.open(pathOf(this.directory, generation), { onFailure, isReadOnly });
   }
 
   private writeNext(): void {
-    if (
-      this.isReadOnly ||
-      this.isWriting ||
-      this.defragmenting !== undefined ||
-      this.pending.length === 0 ||
-      this.failure !== undefined
-    )
-      return;
-    let [rows, taken] = [0, 0];
-    while (taken < this.pending.length && rows < TRANSACTION_ROWS_MAX)
-      rows += this.pending[taken++]?.writes.length ?? 0;
+    const isBusy = this.isWriting || this.copying !== undefined;
+    if (isBusy || this.isReadOnly || this.pending.length === 0 || this.failure !== undefined) return;
     this.isWriting = true;
-    void this.write(this.pending.slice(0, taken));
+    void this.write(nextTransaction(this.pending));
   }
 
   private async write(group: readonly PendingRows[]): Promise<void> {
@@ -199,75 +230,85 @@ export class DiskEngine implements Engine {
     });
   }
 
-  private async replaceWithCopy(reserveBytes?: () => number): Promise<void> {
-    while (this.isWriting) await this.nextFlush();
-    const old = this.file;
-    this.file = await this.copy(old, reserveBytes);
-    this.generation++;
-    await this.retire(old);
-  }
-
-  private async copy(from: LmdbFile, reserveBytes?: () => number): Promise<LmdbFile> {
-    const to = fileOf(this.directory, this.generation + 1);
-    const temporary = `${to}.new`;
-    try {
-      discardCopy(temporary);
-      await copyRows(from, temporary, reserveBytes);
-      await this.orFail(`sync ${temporary}`, () => sync(temporary));
-      await rename(`${temporary}-lock`, `${to}-lock`); // a new lock file might not fit
-      await rename(temporary, to);
-    } catch (error) {
-      discardCopy(temporary);
-      rmSync(`${to}-lock`, { force: true });
-      throw storageError(`defragment ${from.path}`, error);
-    }
-    // The next startup may choose the new file, so further commits to the old file would be lost.
-    return await this.orFail(`switch to ${to}`, async () => {
-      await sync(this.directory);
-      return new LmdbFile(to, this.onFailure);
+  /** Runs `copy` after any other copy and the current transaction, and delays further transactions until it ends. */
+  private async withoutWrites(copy: () => Promise<void>): Promise<void> {
+    while (this.copying !== undefined) await this.copying.catch(() => undefined);
+    const currentTransaction = this.isWriting ? this.nextFlush() : Promise.resolve();
+    this.copying = currentTransaction.then(copy).finally(() => {
+      this.copying = undefined;
+      this.writeNext();
     });
+    await this.copying;
   }
 
-  /** Runs a step whose failure stops the engine. */
-  private async orFail<Result>(action: string, step: () => Promise<Result>): Promise<Result> {
+  /**
+   * Lets `writeCopy` create the next generation under a temporary name, and switches to it. Returns early, and ignores
+   * errors, if the engine is abandoned meanwhile, because its directory is then gone.
+   */
+  private async replaceFile(
+    action: string,
+    format: FileFormat,
+    writeCopy: (path: string) => Promise<void>,
+  ): Promise<void> {
+    if (this.closed) return;
+    const next = { number: this.generation.number + 1, format };
+    const path = pathOf(this.directory, next);
+    const temporary = `${path}.new`;
     try {
-      return await step();
-    } catch (cause) {
-      const error = new StorageError(`cannot ${action}: ${messageOf(cause)}`, { cause });
-      this.onFailure(error);
-      throw error;
+      removeDatabase(temporary, format);
+      await writeCopy(temporary);
+      renameDatabase({ from: temporary, to: path }, format);
+    } catch (error) {
+      if (this.closed) return;
+      for (const file of [temporary, path]) removeDatabase(file, format);
+      throw storageError(`${action} ${this.file.path}`, error);
     }
+    await this.switchTo(next);
   }
 
-  /** Open views continue with the old file, which is deleted when the last one is closed. */
-  private async retire(old: LmdbFile): Promise<void> {
-    const readers = [...this.views].filter((view) => view.isOf(old));
-    const remove = async (): Promise<void> => {
-      await old.close();
-      rmSync(old.path, { force: true });
-      rmSync(`${old.path}-lock`, { force: true });
+  private async copyTo(
+    path: string,
+    format: FileFormat,
+    { dataBytes, reserveBytes, beforeBatch }: CopyOptions,
+  ): Promise<void> {
+    const check = (): void => {
+      beforeBatch?.();
+      requireSpaceForCopy(this.directory, { dataBytes, writtenBytes: sizeOf(path), reserveBytes: reserveBytes() });
     };
-    if (readers.length === 0) return remove();
-    void Promise.all(readers.map((view) => view.closed)).then(remove);
+    check();
+    await copyRows(this.file, format.build(path), check);
   }
-}
 
-function fileOf(directory: string, generation: number): string {
-  return path.join(directory, `${generation}.mdb`);
-}
+  /** The next startup may choose the new file, and would lose commits to the old one. So a failure stops the engine. */
+  private async switchTo(next: Generation): Promise<void> {
+    const old = { file: this.file, format: this.format };
+    try {
+      this.file = this.openFile(next); // immediately, so that no other program can lock the file first
+      this.generation = next;
+      await sync(this.directory);
+      removeDatabase(old.file.path, old.format);
+    } catch (cause) {
+      if (!this.closed) {
+        const error = new StorageError(`cannot switch to ${pathOf(this.directory, next)}: ${messageOf(cause)}`, {
+          cause,
+        });
+        this.onFailure(error);
+        throw error;
+      }
+    }
+    // Open views continue with the deleted file, whose space is freed when the last one is closed.
+    old.file.markDeleted?.();
+    const hasViews = this.viewsOf(old.file).length > 0;
+    const closed = this.closeAfterViews(old.file);
+    if (!hasViews) await closed;
+  }
 
-function generationOf(name: string): number | undefined {
-  const found = /^([1-9]\d*)\.mdb$/.exec(name);
-  return found === null ? undefined : Number(found[1]);
-}
+  private async closeAfterViews(file: StoreFile): Promise<void> {
+    await Promise.all(this.viewsOf(file).map((view) => view.closed));
+    await file.close();
+  }
 
-function newestGeneration(directory: string): number {
-  return Math.max(1, ...readdirSync(directory).flatMap((name) => generationOf(name) ?? []));
-}
-
-/** Deletes what a crash during a defragmentation left: the old file, or an incomplete copy. */
-function removeOthers(directory: string, generation: number): void {
-  const kept = [`${generation}.mdb`, `${generation}.mdb-lock`];
-  for (const name of readdirSync(directory))
-    if (!kept.includes(name)) rmSync(path.join(directory, name), { force: true });
+  private viewsOf(file: StoreFile): readonly DiskView[] {
+    return [...this.views.keys()].filter((view) => this.views.get(view) === file);
+  }
 }

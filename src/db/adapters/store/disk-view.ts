@@ -1,52 +1,54 @@
-// Reads from an lmdb engine: the rows of the file, overlaid with the commits that aren't visible in it yet.
-import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../../mvcc/index.ts";
+// Reads from a DiskEngine: the rows of the file, overlaid with the commits that aren't visible in it yet.
+import {
+  type Bounds,
+  type EngineReader,
+  type EngineView,
+  findWrite,
+  type Row,
+  rowsWithin,
+  type Table,
+} from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
-import type { LmdbFile, ReadTransaction } from "../lmdb/lmdb-file.ts";
 import type { PendingRows } from "./pending-rows.ts";
 
 /** The file, and the pending commits on top of it. */
-interface Source {
-  readonly file: LmdbFile;
+interface Source<Reader = EngineReader> {
+  readonly file: Reader;
   readonly pending: readonly PendingRows[];
-  readonly transaction?: ReadTransaction;
 }
 
 /** A row as of the newest commit. */
-export function getFrom({ file, pending, transaction }: Source, table: Table, key: Uint8Array): Uint8Array | undefined {
+export function getFrom({ file, pending }: Source, table: Table, key: Uint8Array): Uint8Array | undefined {
   for (let at = pending.length - 1; at >= 0; at--) {
     const found = findWrite(pending[at]?.sorted(table) ?? [], key);
     if (found !== undefined) return found.value;
   }
-  return file.get(table, key, transaction);
+  return file.get(table, key);
 }
 
 /** Rows in the order of their keys, as of the newest commit. */
-export function rangeFrom({ file, pending, transaction }: Source, table: Table, bounds: Bounds): Iterable<Row> {
-  let rows: Iterable<Row> = file.range(table, bounds, transaction);
+export function rangeFrom({ file, pending }: Source, table: Table, bounds: Bounds): Iterable<Row> {
+  let rows: Iterable<Row> = file.range(table, bounds);
   for (const commit of pending) rows = rowsWithin(rows, commit.sorted(table), bounds);
   return rows;
 }
 
 /** A read-only snapshot of an engine. It closes itself after a period without reads; later reads throw StorageError. */
 export class DiskView implements EngineView {
-  private source: Required<Source> | undefined;
+  private source: Source<EngineView> | undefined;
   private readonly timer: NodeJS.Timeout;
   private wasRead = false;
   private readonly left: () => void;
   readonly closed: Promise<void>;
   private resolveClosed: () => void = () => undefined;
 
-  constructor(source: Required<Source>, msMax: number, left: () => void) {
+  constructor(source: Source<EngineView>, msMax: number, left: () => void) {
     this.source = source;
     this.left = left;
     this.timer = setTimeout(() => this.closeUnlessRead(), msMax).unref();
     this.closed = new Promise((resolve) => {
       this.resolveClosed = resolve;
     });
-  }
-
-  isOf(file: LmdbFile): boolean {
-    return this.source?.file === file;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
@@ -63,7 +65,7 @@ export class DiskView implements EngineView {
   close(): void {
     if (this.source === undefined) return;
     clearTimeout(this.timer);
-    this.source.transaction.done();
+    this.source.file.close();
     this.source = undefined;
     this.left();
     this.resolveClosed();
@@ -77,7 +79,7 @@ export class DiskView implements EngineView {
   }
 
   /** Throws StorageError when the view was closed, by its user or because it was open for too long. */
-  private open(): Required<Source> {
+  private open(): Source<EngineView> {
     if (this.source === undefined) throw new StorageError("this view of the store is closed, or was open for too long");
     this.wasRead = true;
     return this.source;

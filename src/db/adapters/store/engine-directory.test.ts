@@ -65,9 +65,9 @@ test("a directory of version 1 is read, and becomes one of version 2, which a bi
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");
   const text = readFileSync(version, "utf8");
-  writeFileSync(version, text.replace('"version":2', '"version":1'));
+  writeFileSync(version, text.replace('"version":3', '"version":1'));
   await new EngineDirectory(directory, { identity, onFailure }).close();
-  assert.equal(readFileSync(version, "utf8"), text);
+  assert.equal(readFileSync(version, "utf8"), text.replace('"version":3', '"version":2'));
 });
 
 test("a foreign, newer or damaged directory is refused with one line, and nothing is written", async () => {
@@ -88,11 +88,11 @@ test("a foreign, newer or damaged directory is refused with one line, and nothin
       return true;
     },
   );
-  writeFileSync(version, text.replace('"version":2', '"version":3'));
+  writeFileSync(version, text.replace('"version":3', '"version":4'));
   assert.throws(
     open,
     (error) =>
-      error instanceof IncompatibleError && /format version 3; this program reads versions 1 and 2/.test(error.message),
+      error instanceof IncompatibleError && /format version 4; this program reads versions 1 to 3/.test(error.message),
   );
   for (const damaged of ["", "{", text.slice(0, 20), "[1,2]", text.replace("keelson", "anything")]) {
     writeFileSync(version, damaged);

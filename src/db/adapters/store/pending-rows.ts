@@ -1,5 +1,8 @@
 // The rows of commits that aren't visible in the storage engine's file yet. Reads see them on top of the file.
-import { compareBytes, type Table, type Write } from "../../mvcc/index.ts";
+import { COMMIT_BYTES, compareBytes, DELETION_DISK_BYTES, type Table, type Write } from "../../mvcc/index.ts";
+
+/** The most rows that commits may have together in one transaction, because passing a row to a thread takes up to 2 us. */
+const TRANSACTION_ROWS_MAX = 5000;
 
 /**
  * The writes of one commit. A table is sorted when it is first read, because most commits become visible before they
@@ -18,6 +21,22 @@ export class PendingRows {
     this.tables[table] ??= inOrder(this.writes.filter((write) => write.table === table));
     return this.tables[table];
   }
+}
+
+/**
+ * Returns the oldest pending commits that should be written as one transaction: the first one, and as many more as keep
+ * the transaction small. A transaction needs free disk space for all the pages that it changes.
+ */
+export function nextTransaction(pending: readonly PendingRows[]): readonly PendingRows[] {
+  if (pending.length <= 1) return pending;
+  let rows = 0;
+  let bytes = 0;
+  for (const [index, { writes }] of pending.entries()) {
+    rows += writes.length;
+    for (const { value } of writes) bytes += value?.length ?? DELETION_DISK_BYTES;
+    if (rows > TRANSACTION_ROWS_MAX || bytes > COMMIT_BYTES) return pending.slice(0, Math.max(1, index));
+  }
+  return pending;
 }
 
 function inOrder(writes: Write[]): readonly Write[] {

@@ -5,14 +5,16 @@ import path from "node:path";
 import * as z from "zod";
 import { inheritOwnerNow } from "../../../platform/files/index.ts";
 import { CorruptionError, type Identity, IncompatibleError } from "../../wal/index.ts";
-import { syncNow } from "../directories.ts";
+import { replaceFile, syncNow } from "../directories.ts";
 
 const VERSION_FILE = "version";
+/** Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is upgraded to 2 when it is opened. */
+const LMDB_VERSION = 2;
 /**
- * Format version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is read, and upgraded to 2.
+ * The directory may contain SQLite files. Earlier releases must reject it: they would delete those files, because they
+ * do not know their names.
  */
-const FORMAT_VERSION = 2;
-const READABLE_VERSIONS: readonly number[] = [1, FORMAT_VERSION];
+export const SQLITE_VERSION = 3;
 const FILE_MODE = 0o600;
 
 /** Fields are only ever added: every version can read these. Ids in hexadecimal digits. */
@@ -20,41 +22,52 @@ const CONTENT = z.object({ product: z.string(), version: z.int(), clusterId: z.s
 const PRODUCT = "keelson store";
 
 /**
- * Checks the version file of `directory`, or writes one if the directory is empty. Throws IncompatibleError if the
- * directory has a newer format, belongs to another member or isn't a store, and CorruptionError if the file is damaged.
- * System errors pass through.
+ * Checks the version file of `directory`, or writes one if the directory is empty. Returns the format version. Throws
+ * IncompatibleError if the directory has a newer format, belongs to another member or isn't a store, and
+ * CorruptionError if the file is damaged. System errors pass through.
  */
-export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): void {
+export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): number {
   const file = path.join(directory, VERSION_FILE);
   if (existsSync(file)) {
-    if (checkContent(file, readFileSync(file, "utf8"), identity) < FORMAT_VERSION) writeVersion(file, identity);
-    return;
+    const version = requireOwner(directory, identity);
+    if (version >= LMDB_VERSION) return version;
+    writeVersion(file, identity, LMDB_VERSION);
+    return LMDB_VERSION;
   }
   const foreign = entries.find((name) => !name.endsWith(".new"));
   if (foreign !== undefined)
     throw new IncompatibleError(
       `${directory} holds ${foreign} but no file "${VERSION_FILE}": it is not a store of this program`,
     );
-  writeVersion(file, identity);
+  writeVersion(file, identity, SQLITE_VERSION);
+  return SQLITE_VERSION;
 }
 
-/** Checks the version file of `directory`, which must be there. Throws as claimDirectory. */
-export function requireOwner(directory: string, identity: Identity): void {
+/** Raises the version of `directory` to SQLITE_VERSION, durably. Rejects with system errors. */
+export function allowSqlite(directory: string, identity: Identity): Promise<void> {
+  return replaceFile(path.join(directory, VERSION_FILE), versionText(identity, SQLITE_VERSION));
+}
+
+/** Checks the version file of `directory`, which must exist, and returns the format version. Throws like claimDirectory. */
+export function requireOwner(directory: string, identity: Identity): number {
   const file = path.join(directory, VERSION_FILE);
-  checkContent(file, readFileSync(file, "utf8"), identity);
+  return checkContent(file, readFileSync(file, "utf8"), identity);
 }
 
 export function isVersionFile(name: string): boolean {
   return name === VERSION_FILE || name === `${VERSION_FILE}.new`;
 }
 
-function writeVersion(file: string, identity: Identity): void {
-  const content = { product: PRODUCT, version: FORMAT_VERSION, ...written(identity) };
+function versionText(identity: Identity, version: number): string {
+  return `${JSON.stringify({ product: PRODUCT, version, ...written(identity) })}\n`;
+}
+
+function writeVersion(file: string, identity: Identity, version: number): void {
   const temporary = `${file}.new`;
   const descriptor = openSync(temporary, "w", FILE_MODE);
   inheritOwnerNow(temporary);
   try {
-    writeSync(descriptor, `${JSON.stringify(content)}\n`);
+    writeSync(descriptor, versionText(identity, version));
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
@@ -67,8 +80,8 @@ function writeVersion(file: string, identity: Identity): void {
 function checkContent(file: string, text: string, identity: Identity): number {
   const { success, data: content } = CONTENT.safeParse(parsed(text));
   if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "it is not what this program wrote");
-  if (!READABLE_VERSIONS.includes(content.version)) {
-    const known = `this program reads versions ${READABLE_VERSIONS.join(" and ")}`;
+  if (content.version < 1 || content.version > SQLITE_VERSION) {
+    const known = `this program reads versions 1 to ${SQLITE_VERSION}`;
     throw new IncompatibleError(
       `${file} says format version ${content.version}; ${known}. Start the version that wrote it`,
     );

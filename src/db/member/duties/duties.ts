@@ -7,6 +7,7 @@ import { idText } from "../ids.ts";
 import { NO_LEADER } from "../leader-tracker.ts";
 import type { EventLog, LogEvent, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
+import { type ConversionParts, convertStoreWhenDue } from "../space/convert-store.ts";
 import type { MemberTermination } from "../termination.ts";
 import { startAutoCompaction } from "./auto-compaction.ts";
 import type { FirstCatchUp } from "./first-catch-up.ts";
@@ -16,7 +17,7 @@ import { recordRelocation } from "./record-relocation.ts";
 import { repairCluster } from "./repairs.ts";
 import { defragmentAfterStart } from "./start-defragment.ts";
 
-interface DutyParts {
+interface DutyParts extends Pick<ConversionParts, "isSharedWithOlderRelease"> {
   readonly config: MemberConfig;
   readonly clock: Clock;
   readonly storage: Pick<MemberStorage, "markCaughtUp" | "notes" | "relocation">;
@@ -60,7 +61,8 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
 
 /**
  * Runs the startup steps: the initial catch-up and the recording of changed peer URLs, where needed, and then the
- * publication of the member's name and client URLs. Finally reports that the member is ready.
+ * publication of the member's name and client URLs. Finally reports that the member is ready, and starts the conversion
+ * of a store from an earlier release.
  */
 async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: AbortSignal): Promise<void> {
   const { config, clock, storage, log, observer, firstCatchUp } = parts;
@@ -79,4 +81,5 @@ async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: A
   if (signal.aborted) return;
   log.info(attributes, "ready to serve client requests");
   observer.ready?.();
+  void convertStoreWhenDue({ ...parts, member, signal });
 }

@@ -6,6 +6,8 @@
 // the log and for a defragmentation. A single-member cluster also rejects writes before its disk is full. Larger
 // clusters don't, because one full disk would then block all writes, although the other members can continue.
 import { assert, isSystemError } from "../../../base/index.ts";
+import { COMMIT_BYTES } from "../../mvcc/index.ts";
+import type { StoreFormat } from "../ports.ts";
 import type { SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
 
@@ -41,8 +43,8 @@ export class DiskSpace {
   private roomBytes = Number.POSITIVE_INFINITY;
   /**
    * The part of `roomBytes` that doesn't depend on reusing free pages. The log can never use the store's free pages,
-   * and the store cannot always: a large value needs adjacent pages, and a page becomes reusable only a few commits
-   * after it was freed.
+   * and neither can SQLite's WAL. In lmdb, a large value needs adjacent pages, and a page becomes reusable only a few
+   * commits after it was freed.
    */
   private guaranteedBytes = Number.POSITIVE_INFINITY;
   /**
@@ -93,7 +95,8 @@ export class DiskSpace {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
     const hasUnmeasuredChanges = this.unmeasuredBytes > 0 || !this.wasSettled;
-    const mightNotFit = WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.guaranteedBytes;
+    const mightNotFit =
+      peakBytesOf(this.unmeasuredBytes + bytes, this.parts.member.storeFormat) >= this.guaranteedBytes;
     return hasUnmeasuredChanges && mightNotFit && this.isAlone;
   }
 
@@ -128,10 +131,13 @@ export class DiskSpace {
       appendedBytes: replica.appendedBytes,
       appliedIndex: replica.appliedIndex,
     };
-    const freeBytes = this.queryFreeBytes();
-    if (freeBytes === undefined) return;
+    const reportedBytes = this.queryFreeBytes();
+    if (reportedBytes === undefined) return;
 
-    const disk = { freeBytes, storeFile: storage.engines.sizes(), log: replica.logNeeds };
+    // While a backup reads the store, new pages exist only in SQLite's WAL. Reserve the space for their checkpoint.
+    const storeFile = storage.engines.sizes();
+    const freeBytes = Math.max(0, reportedBytes - (storeFile.checkpointBytes ?? 0));
+    const disk = { freeBytes, storeFile, log: replica.logNeeds };
     const { roomBytes, guaranteedBytes } = capacityOf(disk, store.liveKeys);
     this.roomBytes = roomBytes;
     this.guaranteedBytes = guaranteedBytes;
@@ -164,6 +170,17 @@ export class DiskSpace {
   }
 }
 
+/** The most disk space that writes of `bytes` need. During its checkpoint, one commit is also in SQLite's WAL. */
+export function peakBytesOf(bytes: number, format: StoreFormat | undefined): number {
+  const walBytes = format === "sqlite" ? STORE_COPIES * Math.min(bytes, COMMIT_BYTES) : 0;
+  return WRITE_FACTOR * bytes + walBytes;
+}
+
+/** The free space that a member needs to accept writes, in addition to the space for its log. */
+export function marginBytesFor(liveKeys: number): number {
+  return MARGIN_BYTES + DELETION_BYTES * liveKeys;
+}
+
 interface DiskMeasurement {
   /** The free space on the file system. */
   readonly freeBytes: number;
@@ -180,8 +197,7 @@ interface DiskMeasurement {
 function capacityOf(disk: DiskMeasurement, liveKeys: number): { roomBytes: number; guaranteedBytes: number } {
   const { freeBytes, log } = disk;
   const availableBytes = freeBytes - log.reserveBytes;
-  const marginBytes = MARGIN_BYTES + DELETION_BYTES * liveKeys;
-  let roomBytes = availableBytes + freePageBytes(disk) - marginBytes;
+  let roomBytes = availableBytes + freePageBytes(disk) - marginBytesFor(liveKeys);
 
   // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
   const lacksSpaceForSegment = freeBytes < log.nextSegmentBytes + FREE_BYTES_MIN;

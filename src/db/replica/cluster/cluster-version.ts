@@ -11,7 +11,7 @@ import type { MemberCommand } from "../commands/member-command.ts";
 /**
  * The newest version that this binary supports, in the log and with its peers. Version 1 is that of the first release.
  */
-export const NEWEST_VERSION = 6;
+export const NEWEST_VERSION = 7;
 
 /** The cluster version that introduced each feature. */
 export const VERSION_WITH = {
@@ -28,6 +28,8 @@ export const VERSION_WITH = {
   /** The put options `grantSeconds` and `replacesLease`, which were introduced together with barred ids. */
   putLeaseOptions: BARS_VERSION,
   increments: 6,
+  /** Members convert their stores to SQLite, which earlier releases cannot read. The log has no new commands. */
+  sqliteStores: 7,
 } as const;
 
 /**

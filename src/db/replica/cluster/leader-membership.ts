@@ -13,13 +13,14 @@ import { type LogIndex, members, type NodeId, type RaftNode, type Term } from ".
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { PeerVersions } from "./cluster-version.ts";
+import { NEWEST_VERSION, PeerVersions } from "./cluster-version.ts";
 
 export class LeaderMembership {
   readonly versions: PeerVersions;
   private readonly node: RaftNode;
   private readonly proposals: Proposals;
   private readonly clusterOf: () => ClusterState;
+  private readonly versionMax: () => number;
   /** The term in which this leader has applied every entry of earlier terms. */
   private tookOverIn: Term = 0;
   /** The log position of the last "cluster-version" command that this leader appended. */
@@ -29,7 +30,8 @@ export class LeaderMembership {
   /** The commit index at the last tick. Infinity if this replica did not lead then, so that no learner is promoted. */
   private commitIndexAtLastTick: LogIndex = Number.POSITIVE_INFINITY;
 
-  constructor({ self, node, cluster }: ReplicaContext, proposals: Proposals) {
+  constructor({ self, node, cluster }: ReplicaContext, proposals: Proposals, versionMax = () => NEWEST_VERSION) {
+    this.versionMax = versionMax;
     this.node = node;
     this.proposals = proposals;
     this.clusterOf = cluster;
@@ -61,7 +63,7 @@ export class LeaderMembership {
   raiseVersion(now: number): void {
     const { membership, term, commitIndex } = this.node;
     const isInFlight = this.versionEntry.term === term && this.versionEntry.index > commitIndex;
-    const version = this.versions.common(members(membership));
+    const version = Math.min(this.versions.common(members(membership)), this.versionMax());
     if (isInFlight || version <= this.clusterOf().version) return;
     // Encode the command for the new version, because the current one may predate the "cluster-version" command.
     if (!this.proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;

@@ -17,11 +17,12 @@ export class Writes {
   /** Proposes the changes that the leader makes automatically: bootstrap, version upgrades and learner promotions. */
   readonly leaderMembership: LeaderMembership;
 
-  constructor(context: ReplicaContext) {
+  /** See ReplicaOptions.versionMax. */
+  constructor(context: ReplicaContext, versionMax?: () => number) {
     this.leaderLog = new LeaderLog(context);
     this.proposals = new Proposals(context, this.leaderLog);
     this.quota = new Quota(context, this.proposals);
-    this.leaderMembership = new LeaderMembership(context, this.proposals);
+    this.leaderMembership = new LeaderMembership(context, this.proposals, versionMax);
   }
 
   tick(now: number): void {

@@ -1,0 +1,89 @@
+// The SQLite format of a store: opening a file, building a copy, and recovering a file on a full disk.
+import { dirname } from "node:path";
+import { StorageError } from "../../wal/index.ts";
+import { freeBytes, sizeOf } from "../directories.ts";
+import type { FileBuilder, FileFormat, StoreFile } from "../store/store-file.ts";
+import { BEGIN_BUILD, connectReadOnly, connectWritable, createEmptyFile, USE_WAL } from "./connections.ts";
+import { openError, readError } from "./sqlite-errors.ts";
+import { SqliteFile } from "./sqlite-file.ts";
+import { SqliteReader } from "./sqlite-reader.ts";
+import { SqliteWriter } from "./sqlite-writer.ts";
+import { rewriteWal, WAL_SUFFIX, walBytes } from "./wal-file.ts";
+
+export const SQLITE: FileFormat = {
+  name: "sqlite",
+  extension: "sqlite",
+  companionSuffix: WAL_SUFFIX,
+  open: (path, { onFailure, isReadOnly }) => (isReadOnly ? openReadOnly(path) : new SqliteFile(path, onFailure)),
+  build,
+  recover,
+};
+
+/** The file never changes, so all views share one connection. */
+function openReadOnly(path: string): StoreFile {
+  const reader = readOnlyReader(path);
+  const fileBytes = sizeOf(path);
+  const reads = { get: reader.get.bind(reader), range: reader.range.bind(reader) };
+  return {
+    path,
+    ...reads,
+    view: () => ({ ...reads, close: () => undefined }),
+    sizes: () => reader.sizes(fileBytes),
+    write() {
+      throw new StorageError(`cannot write ${path}: the file was opened read-only`);
+    },
+    close: async () => reader.close(),
+  };
+}
+
+function readOnlyReader(path: string): SqliteReader {
+  try {
+    const reader = new SqliteReader(connectReadOnly(path), path);
+    reader.begin();
+    return reader;
+  } catch (error) {
+    throw readError(path, error);
+  }
+}
+
+function build(path: string): FileBuilder {
+  createEmptyFile(path);
+  const writer = new SqliteWriter(path);
+  const opened = writer.open(BEGIN_BUILD);
+  const openSettled = opened.catch(() => undefined);
+  return {
+    async append(writes) {
+      await opened;
+      await writer.commit([writes]);
+    },
+    async finish() {
+      await opened;
+      await writer.execute(USE_WAL);
+      await writer.close();
+    },
+    async abort() {
+      await openSettled;
+      await writer.close();
+    },
+  };
+}
+
+/** Checkpoints the WAL, which frees its space. If the checkpoint would not fit, it only makes the WAL durable. */
+function recover(path: string): void {
+  if (walBytes(path) === 0) return;
+  try {
+    if (checkpointBytesOf(path) <= freeBytes(dirname(path))) connectWritable(path).close();
+    else rewriteWal(path);
+  } catch (error) {
+    throw openError(path, error);
+  }
+}
+
+function checkpointBytesOf(path: string): number {
+  const reader = readOnlyReader(path);
+  try {
+    return reader.sizes(sizeOf(path)).checkpointBytes;
+  } finally {
+    reader.close();
+  }
+}

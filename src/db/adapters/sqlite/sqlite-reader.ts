@@ -1,0 +1,144 @@
+// Reads rows through one SQLite connection.
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
+import { type Bounds, compareBytes, type EngineReader, type Row, type Table } from "../../mvcc/index.ts";
+import type { EngineSizes } from "../store/store-file.ts";
+import { PAGE_BYTES } from "./schema.ts";
+import { damageError, readError } from "./sqlite-errors.ts";
+
+/** Ranges are read in chunks. The first one is small, because many callers need only a few rows. */
+const FIRST_CHUNK_ROWS = 32;
+const CHUNK_ROWS = 256;
+/** Larger values are read one at a time, which limits a chunk to 1 MiB. */
+const INLINE_BYTES_MAX = 4096;
+/** Every key is shorter than this, so one number can hold the lengths of both a key and a value. */
+const KEY_LENGTH_LIMIT = 128;
+const LOWEST_KEY = Uint8Array.of(0);
+const ABOVE_ALL_KEYS = new Uint8Array(KEY_LENGTH_LIMIT).fill(0xff);
+const EMPTY = new Uint8Array(0);
+
+/** A row of a chunk. The value is undefined if it exceeds INLINE_BYTES_MAX. */
+type ChunkRow = Row | readonly [key: Uint8Array, value: undefined];
+/** The result of the `chunk` query. */
+type JoinedRows = readonly [keys: Uint8Array | null, values: Uint8Array | null, lengths: string];
+
+/**
+ * `chunk` joins many rows into one result, because node:sqlite allocates a buffer for each blob that it returns. That
+ * is three times as fast as reading row by row. SQLite does not promise that `group_concat` preserves the order and
+ * zero bytes, so sqlite-file.test.ts checks both. Without `+ 0`, SQLite would compile the query again for each limit.
+ */
+function queriesFor(table: Table): Readonly<Record<"value" | "chunk", string>> {
+  return {
+    value: `SELECT CAST(v AS BLOB) FROM [${table}] WHERE k = ?`,
+    chunk: `
+      SELECT CAST(group_concat(k, '') AS BLOB),
+             CAST(group_concat(inline, '') AS BLOB),
+             json_group_array(bytes * ${KEY_LENGTH_LIMIT} + length(k))
+      FROM (SELECT k, length(v) AS bytes, iif(length(v) <= ${INLINE_BYTES_MAX}, v, NULL) AS inline
+            FROM [${table}] WHERE k >= ? AND k < ? ORDER BY k LIMIT ? + 0)`,
+  };
+}
+
+const QUERIES = { key: queriesFor("key"), lease: queriesFor("lease"), meta: queriesFor("meta") };
+
+/** All methods throw CorruptionError or StorageError. */
+export class SqliteReader implements EngineReader {
+  private readonly database: DatabaseSync;
+  private readonly path: string;
+  private readonly statements = new Map<string, StatementSync>();
+
+  constructor(database: DatabaseSync, path: string) {
+    this.database = database;
+    this.path = path;
+  }
+
+  /** Starts a read transaction. Its snapshot is taken at the first read. */
+  begin(): void {
+    this.query("BEGIN");
+  }
+
+  /** Ends the read transaction, unless SQLite has already ended it because of an error. */
+  end(): void {
+    if (this.database.isTransaction) this.query("ROLLBACK");
+  }
+
+  get(table: Table, key: Uint8Array): Uint8Array | undefined {
+    const row = this.query<[Uint8Array | null] | undefined>(QUERIES[table].value, key);
+    if (row === undefined) return undefined;
+    return row[0] ?? EMPTY;
+  }
+
+  /** The rows of a chunk share their memory. */
+  *range(table: Table, { from = EMPTY, to = ABOVE_ALL_KEYS }: Bounds): Generator<Row, void, undefined> {
+    let start = from.length === 0 ? LOWEST_KEY : from; // node:sqlite may bind an empty array as NULL
+    for (let limit = FIRST_CHUNK_ROWS; ; limit = CHUNK_ROWS) {
+      const rows = this.split(this.query<JoinedRows>(QUERIES[table].chunk, start, to, limit));
+      for (const [key, inlineValue] of rows) {
+        const value = inlineValue ?? this.get(table, key);
+        if (value !== undefined) yield [key, value]; // a pending commit may have deleted the row meanwhile
+      }
+      const lastKey = rows[limit - 1]?.[0];
+      if (lastKey === undefined) return;
+      // A damaged index could otherwise cause an endless loop.
+      if (compareBytes(lastKey, start) < 0) throw damageError(this.path, "its rows are out of order");
+      start = Uint8Array.of(...lastKey, 0);
+    }
+  }
+
+  /** Returns the size of the database, including the pages that exist only in the WAL. */
+  totalBytes(): number {
+    const [pages] = this.query<[number]>("PRAGMA page_count");
+    return pages * PAGE_BYTES;
+  }
+
+  /** `fileBytes` is the current size of the database file. */
+  sizes(fileBytes: number): EngineSizes {
+    const bytesOnDisk = this.totalBytes();
+    const [freePages] = this.query<[number]>("PRAGMA freelist_count");
+    const checkpointBytes = Math.max(0, bytesOnDisk - fileBytes);
+    return { bytesOnDisk, bytesInUse: bytesOnDisk - freePages * PAGE_BYTES, checkpointBytes };
+  }
+
+  close(): void {
+    this.database.close();
+  }
+
+  private split([joinedKeys, joinedValues, lengths]: JoinedRows): readonly ChunkRow[] {
+    const keys = joinedKeys ?? EMPTY;
+    const values = joinedValues ?? EMPTY;
+    const rows: ChunkRow[] = [];
+    let keyOffset = 0;
+    let valueOffset = 0;
+    for (const bothLengths of JSON.parse(lengths)) {
+      const keyLength = bothLengths % KEY_LENGTH_LIMIT;
+      const valueLength = Math.floor(bothLengths / KEY_LENGTH_LIMIT);
+      const key = keys.subarray(keyOffset, keyOffset + keyLength);
+      keyOffset += keyLength;
+      if (valueLength > INLINE_BYTES_MAX) {
+        rows.push([key, undefined]);
+      } else {
+        rows.push([key, values.subarray(valueOffset, valueOffset + valueLength)]);
+        valueOffset += valueLength;
+      }
+    }
+    if (keyOffset !== keys.length || valueOffset !== values.length)
+      throw damageError(this.path, "a row has an invalid type or length");
+    return rows;
+  }
+
+  /** Runs a statement, and returns the columns of its first row, or undefined if there is no row. */
+  private query<Columns>(sql: string, ...parameters: SQLInputValue[]): Columns {
+    try {
+      const statement = this.statements.get(sql) ?? this.prepare(sql);
+      return statement.get(...parameters) as Columns;
+    } catch (error) {
+      throw readError(this.path, error);
+    }
+  }
+
+  private prepare(sql: string): StatementSync {
+    const statement = this.database.prepare(sql);
+    statement.setReturnArrays(true);
+    this.statements.set(sql, statement);
+    return statement;
+  }
+}

@@ -1,0 +1,68 @@
+// The interface between the storage engine and the database file that holds its rows. ../sqlite implements it for all
+// new stores, and ../lmdb for the stores of earlier releases until they are converted.
+import type { EngineReader, EngineView, Write } from "../../mvcc/index.ts";
+import type { StorageError } from "../../wal/index.ts";
+
+export interface EngineSizes {
+  /** The size of the database, including its unused pages. */
+  readonly bytesOnDisk: number;
+  readonly bytesInUse: number;
+  /** The part of `bytesOnDisk` that exists only in SQLite's WAL. The next checkpoint needs this much free space. */
+  readonly checkpointBytes: number;
+}
+
+/** The progress of a transaction. Neither promise rejects: failures go to `onFailure`. */
+export interface Written {
+  /** Resolves when readers see the rows. */
+  readonly visible: Promise<unknown>;
+  /** Resolves when the rows are durable. */
+  readonly flushed: Promise<unknown>;
+}
+
+/** An open database file. Reads throw CorruptionError for a damaged page, and StorageError for other failures. */
+export interface StoreFile extends EngineReader {
+  readonly path: string;
+  /** Writes the commits as one transaction, on another thread. Wait for `flushed` before the next call. */
+  write(commits: readonly (readonly Write[])[]): Written;
+  /** Opens a read transaction, which later writes do not affect. */
+  view(): EngineView;
+  sizes(): EngineSizes;
+  /** Estimates the size of the pages that the rows would occupy in a new SQLite file. Only other formats have it. */
+  convertedBytes?(): number;
+  /** Reports that the file has been deleted, so writes need not reach it any more. Open views remain readable. */
+  markDeleted?(): void;
+  /** Closes the file. Close its views first. After a failed write, the promise may never settle. */
+  close(): Promise<void>;
+}
+
+/** A new database file that is filled in key order. Its content is valid only after `finish`. */
+export interface FileBuilder {
+  /** Adds rows on another thread. Wait for the result before the next call. Rejects with StorageError. */
+  append(writes: readonly Write[]): Promise<void>;
+  /** Closes the file, and makes its content durable. Rejects with StorageError. */
+  finish(): Promise<void>;
+  /** Releases the file after a failure, so that deleting it frees its space. */
+  abort(): Promise<void>;
+}
+
+export interface FileOptions {
+  /** Called if a transaction cannot be written or synced. The state on disk is then unknown, so the process must stop. */
+  readonly onFailure: (error: StorageError) => void;
+  readonly isReadOnly?: boolean;
+}
+
+export interface FileFormat {
+  readonly name: "sqlite" | "lmdb";
+  readonly extension: string;
+  /** Appending this suffix to the name of a database file gives the name of the second file that belongs to it. */
+  readonly companionSuffix: string;
+  /** Opens a file, or creates it. Throws CorruptionError or StorageError. */
+  open(path: string, options: FileOptions): StoreFile;
+  /** Creates a file for a copy of a store. Throws StorageError or a system error. */
+  build(path: string): FileBuilder;
+  /**
+   * Recovers a closed file on a disk that may be full. Afterwards, everything that a read-only `open` finds is durable,
+   * and the space of a failed transaction is free if possible. Throws like `open`, or a system error.
+   */
+  recover(path: string): void;
+}
