@@ -50,7 +50,7 @@ export interface Comparison {
 type Server = Pick<ClusterOptions, "product" | "checkout">;
 
 const OWN: Server = { product: "keelson" };
-const RELEASE = "fd19d06f";
+const RELEASE = "a7c46200";
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [

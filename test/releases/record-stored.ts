@@ -19,6 +19,7 @@ import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { recordExport } from "./record-export.ts";
 import { recordRepairs } from "./record-repairs.ts";
 import { CLUSTER_VERSIONS, fixtureOf, type Release } from "./releases.ts";
 import {
@@ -76,6 +77,7 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
     courseState: await recordCourse(place),
     ...(has("src/embedded") && { embedded: await recordEmbedded(place) }),
     ...(has("src/lab/shards") && { shards: recordShards(place) }),
+    ...(has("docs/operate/export-import.md") && { exported: await recordExport(place) }),
     ...(version >= 6 && {
       barredLeases: Object.values(VERSION_6_LEASES).map(({ barred }) => barred),
       remainingLeaseSeconds: await recordLeaseTimes(place),

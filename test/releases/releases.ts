@@ -6,7 +6,7 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. README.md explains how to add one. */
-export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f"] as const;
+export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f", "a7c46200"] as const;
 
 export type Release = (typeof RELEASES)[number];
 
@@ -17,6 +17,7 @@ export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   "59485f49": 4,
   "756280a2": 5,
   fd19d06f: 6,
+  a7c46200: 6,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

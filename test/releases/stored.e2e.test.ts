@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
+import { Client } from "../../src/client/index.ts";
 import { StateFile } from "../../src/course/replica/state-file.ts";
 import { NODE_FILES } from "../../src/db/adapters/files/index.ts";
 import { open } from "../../src/embedded/index.ts";
@@ -25,6 +26,7 @@ import {
   identityFlags,
   jwtFlag,
   keelson,
+  listKeyBytes,
   listKeys,
   memberOn,
   mergeShards,
@@ -65,7 +67,7 @@ for (const release of RELEASES) {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
-    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs } = answers;
+    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs, exported } = answers;
     const run = (...words: readonly string[]): string => keelson(words, { checkout: ROOT, directory });
 
     const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
@@ -119,6 +121,18 @@ for (const release of RELEASES) {
       run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
       await assertWhole(await start(t, "from-backup", identityFlags("first")));
     });
+
+    if (exported !== undefined) {
+      test("an export file is imported in full, and exporting the keys again produces the same file", async (t) => {
+        const member = await start(t, "imported", identityFlags("first"));
+        await member.ready();
+        const flags = [`--endpoints=${member.clientUrl}`, "--command-timeout=100s"];
+        run("import", "export.jsonl", ...flags);
+        await using client = new Client({ endpoints: [member.clientUrl] });
+        assert.deepEqual(await listKeyBytes(client), exported);
+        assert.equal(run("export", ...flags), readFileSync(path.join(directory, "export.jsonl"), "utf8"));
+      });
+    }
 
     if (barredLeases !== undefined) {
       cpSync(path.join(directory, "alone"), path.join(directory, "barred"), { recursive: true });

@@ -4,6 +4,7 @@
 //   forked/, repaired/             data directories since 0.4.0: with a diverged log, and after three replacements (record-repairs.ts)
 //   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
 //   backup.db                      the backup of `alone`
+//   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
 //   answers.json                   the release's own answers about all of this (`Answers`)
 //   jwt.key, certs/                only if the release has authentication
 //   *.jsonl.gz, scenarios/, runs/  traces, scenario files, and a run of the course
@@ -43,6 +44,8 @@ export interface Answers {
   /** The remaining TTL of the key "leased" in `lease-times`, just before the member stopped. */
   readonly remainingLeaseSeconds?: number;
   readonly repairs?: RepairAnswers;
+  /** The keys in `export.jsonl`, as `listKeyBytes` read them from the exported database. */
+  readonly exported?: readonly string[];
 }
 
 export interface RepairAnswers {
@@ -156,6 +159,13 @@ export async function listKeys(client: Client): Promise<readonly string[]> {
   return kvs.map(
     ({ keyText, value, modRevision, lease }) => `${keyText} ${Buffer.from(value)} ${modRevision} ${lease}`,
   );
+}
+
+/** Each key with its value, both in base64, and its lease. Omits the revisions, which an export does not preserve. */
+export async function listKeyBytes(client: Client): Promise<readonly string[]> {
+  const { kvs } = await client.get("", { prefix: true });
+  const encode = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+  return kvs.map(({ key, value, lease }) => `${encode(key)} ${encode(value)} ${lease}`);
 }
 
 /** The results in the reports that `keelson merge` makes of the stored shards. */

@@ -41,6 +41,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   // Internal fields of an internal method, for the reuse of leases. No program could make their values.
   "756280a2": ["grant", "spares"].map((field) => `keelson Lock.acquire(parameter 2).${field} is gone`),
   fd19d06f: [],
+  a7c46200: [],
 };
 
 const today = declarationsOf(ROOT);
