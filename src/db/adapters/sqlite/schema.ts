@@ -20,6 +20,8 @@ export const CREATE_TABLES = `
 export const INDEX_ENTRY_BYTES = 32;
 const PAGE_HEADER_BYTES = 8;
 const ROW_HEADER_BYTES = 12;
+/** The part of a large row that always stays in its leaf page. */
+const LEAF_BYTES_MIN = PAGE_BYTES / 8;
 
 /** Estimates the size of the pages that `rows` occupy when they are inserted in key order. */
 export function estimateDataBytes(rows: Iterable<Row>): number {
@@ -29,7 +31,8 @@ export function estimateDataBytes(rows: Iterable<Row>): number {
     // A large row fills whole overflow pages. The remainder shares a leaf page with similar rows.
     const rowBytes = ROW_HEADER_BYTES + key.length + value.length;
     const overflowPages = Math.floor(rowBytes / usableBytes);
-    const rowsPerLeaf = Math.floor(usableBytes / Math.max(1, rowBytes % usableBytes));
+    const leafBytes = overflowPages === 0 ? rowBytes : Math.max(LEAF_BYTES_MIN, rowBytes % usableBytes);
+    const rowsPerLeaf = Math.floor(usableBytes / leafBytes);
     bytes += (overflowPages + 1 / rowsPerLeaf) * PAGE_BYTES + INDEX_ENTRY_BYTES;
   }
   return Math.ceil(bytes);

@@ -27,8 +27,10 @@ export class SqliteFile implements StoreFile {
   /** It is always in a read transaction, because starting one for every read is slow. See `renewReader`. */
   private readonly reader: SqliteReader;
   private readonly writer: SqliteWriter;
+  /** Only a write reports a failure to connect, so that a startup that finds the file damaged can still close it. */
+  private readonly connected: Promise<void>;
   /** The last task of the writer. After a failure, it never settles, so a failed sync is never retried. */
-  private lastTask: Promise<void> = Promise.resolve();
+  private lastTask: Promise<void>;
   private openViews = 0;
   /** The connection of a closed view. The next view reuses it, and so needs no new file descriptors. */
   private idleReader: SqliteReader | undefined;
@@ -48,13 +50,15 @@ export class SqliteFile implements StoreFile {
       database.exec(`PRAGMA query_only = ON; PRAGMA mmap_size = ${mapBytes()}`);
       this.reader = new SqliteReader(database, path);
       this.reader.begin();
+      this.reader.verifyFreeList();
       this.fileBytes = this.reader.totalBytes();
       this.writer = new SqliteWriter(path);
     } catch (error) {
       database?.close();
       throw openError(path, error);
     }
-    void this.enqueue(() => this.writer.open(CONNECT_WRITER));
+    this.connected = this.writer.open(CONNECT_WRITER);
+    this.lastTask = this.connected.catch(() => undefined);
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
@@ -68,6 +72,7 @@ export class SqliteFile implements StoreFile {
 
   write(commits: readonly (readonly Write[])[]): Written {
     const visible = this.enqueue(async () => {
+      await this.connected;
       await this.writer.commit(commits);
       this.isWalEmpty = false;
       this.renewReader();

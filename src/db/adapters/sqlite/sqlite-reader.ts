@@ -98,6 +98,12 @@ export class SqliteReader implements EngineReader {
     return { bytesOnDisk, bytesInUse: bytesOnDisk - freePages * PAGE_BYTES, checkpointBytes };
   }
 
+  /** Checks the list of unused pages. Only writes use that list, so reading the rows would not reveal its damage. */
+  verifyFreeList(): void {
+    const [result] = this.query<[string]>("PRAGMA quick_check(sqlite_schema)");
+    if (result !== "ok") throw damageError(this.path, "its list of free pages or its schema is invalid");
+  }
+
   close(): void {
     this.database.close();
   }
