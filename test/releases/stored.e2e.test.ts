@@ -12,6 +12,7 @@ import { dataLayout, readIdentity, recentRepairs } from "../../src/server/identi
 import { fetchText } from "../support/cluster/auto-cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { converted, hasOnlySqlite } from "../support/cluster/store-engine.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
@@ -77,9 +78,10 @@ for (const release of RELEASES) {
       return member;
     };
 
-    /** The member has all the data and accepts the old passwords. It takes a write, and keeps it over a crash. */
+    /** After its conversion, the member has all the data and the old passwords. A new write survives a crash. */
     const assertWhole = async (member: MemberProcess): Promise<void> => {
       await member.ready();
+      await converted(member);
       const root = tokens && (await signIn(member, "root"));
       await assertAnswers(member, store, root);
       if (tokens !== undefined) await assertReader(member, await signIn(member, "reader"));
@@ -209,6 +211,7 @@ for (const release of RELEASES) {
       cpSync(path.join(directory, "embedded"), path.join(directory, "growing"), { recursive: true });
       test("an embedded directory has its keys, and its finished job doesn't run again", async () => {
         await using db = await open({ dir: path.join(directory, "embedded") });
+        await eventually("the store is converted", () => hasOnlySqlite(path.join(directory, "embedded")));
         assert.deepEqual(await listKeys(db), answers.embedded);
         await db.once("job", () => assert.fail("the job ran again"));
       });

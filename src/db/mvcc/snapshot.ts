@@ -14,7 +14,7 @@ const ROW_HEAD_BYTES = 9;
 /** The trailer is this byte in place of a table number, and then the CRC of the header and all rows (4 bytes). */
 const END_OF_ROWS = 0xff;
 const TRAILER_BYTES = 5;
-/** A loader commits after this many rows or bytes. */
+/** A loader commits after this many rows, or after COMMIT_BYTES. */
 const COMMIT_ROWS = 10_000;
 
 /**

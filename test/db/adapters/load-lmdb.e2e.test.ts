@@ -1,54 +1,59 @@
-// How the package loads lmdb: from unusual directories, and when its binary is missing or doesn't suit the system.
+// How the package loads lmdb, which only the data of earlier releases needs: from unusual directories, and when its
+// binary is missing or doesn't suit the system.
 import assert from "node:assert/strict";
-import { cpSync, existsSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { cpSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import manifest from "../../../package.json" with { type: "json" };
 import { project as bundledProject } from "../../embedded/project.ts";
+import { fixtureOf } from "../../releases/releases.ts";
+import { read, write } from "../../support/cluster/auto-cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { engineOf } from "../../support/cluster/store-engine.ts";
 import { ROOT } from "../../support/repository.ts";
 import { runProgram } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const EMBEDDED_PROGRAM = `import { open } from "keelson/embedded";
   try {
-    await using db = await open({ dir: "embedded-data" });
+    await using db = await open({ dir: process.argv[1] });
     await db.put("key", "value");
     console.log("works");
   } catch (error) {
     console.log(error.message);
   }`;
 
-const COMMANDS = [["serve"], ["dev"], ["snapshot", "restore", "backup.db"]];
+process.env["XDG_CACHE_HOME"] = temporaryDirectory();
 
-const env = { XDG_CACHE_HOME: temporaryDirectory() };
-
-/** Creates a project with its own copies of the bundles and the native packages. */
+/** Creates a project with its own copies of the bundles and the native packages, and with data of 0.5.0. */
 function createProject(name = "project"): string {
   const project = path.join(temporaryDirectory(), name);
   const copy = (from: string, file: string) =>
     cpSync(path.join(from, "node_modules", file), path.join(project, "node_modules", file), { recursive: true });
   for (const file of ["keelson/package.json", "keelson/dist"]) copy(bundledProject, file);
   for (const file of ["@lmdb", "@node-rs"]) copy(ROOT, file);
+  cpSync(path.join(ROOT, "bin"), path.join(project, "node_modules/keelson/bin"), { recursive: true });
+  execFileSync("tar", ["-xzf", fixtureOf("a7c46200", "stored.tar.gz"), "-C", project]);
   return project;
 }
 
-async function runEmbedded(cwd: string): Promise<string> {
-  const args = ["--input-type=module", "--eval", EMBEDDED_PROGRAM];
-  const { stdout, stderr } = await runProgram(process.execPath, args, { cwd, env });
+/** The default directory has an lmdb store. */
+async function runEmbedded(cwd: string, dir = "embedded"): Promise<string> {
+  const args = ["--input-type=module", "--eval", EMBEDDED_PROGRAM, dir];
+  const { stdout, stderr } = await runProgram(process.execPath, args, { cwd });
   return stdout + stderr;
 }
 
-/** Checks that each way to start lmdb prints the same single line, and that the commands create no data directory. */
+function runKeelson(cwd: string, ...words: readonly string[]) {
+  return runProgram(process.execPath, ["node_modules/keelson/dist/programs/keelson.mjs", ...words], { cwd });
+}
+
+/** Checks that a member and an offline backup print the same single line. */
 async function assertExplained(cwd: string, explanation: RegExp): Promise<void> {
-  const outputs = [await runEmbedded(cwd)];
-  for (const command of COMMANDS) {
-    const args = ["node_modules/keelson/dist/programs/keelson.mjs", ...command, "--data-dir=data"];
-    const { status, stdout, stderr } = await runProgram(process.execPath, args, { cwd, env });
-    assert.equal(status, 2, stderr);
-    assert.equal(existsSync(path.join(cwd, "data")), false);
-    outputs.push(stdout + stderr);
-  }
-  for (const output of outputs) {
+  const { status, stderr } = await runKeelson(cwd, "snapshot", "save", "new.db", "--data-dir=alone");
+  assert.equal(status, 2, stderr);
+  for (const output of [await runEmbedded(cwd), stderr]) {
     assert.match(output, /^.*cannot load the binary of lmdb: .*\n$/);
     assert.match(output, explanation);
     assert.ok(output.endsWith(`npm install lmdb@${manifest.devDependencies.lmdb}\n`), output);
@@ -57,9 +62,23 @@ async function assertExplained(cwd: string, explanation: RegExp): Promise<void> 
 
 for (const name of ["My%20Project", "feature%2Flogin", "100%", "C#", "what?"]) {
   test(`a member starts in a project named ${name}`, async () => {
-    assert.equal(await runEmbedded(createProject(name)), "works\n");
+    const project = createProject(name);
+    for (const dir of ["embedded", "new"]) assert.equal(await runEmbedded(project, dir), "works\n");
   });
 }
+
+test("a new cluster, a new embedded member and a restore work without lmdb", async () => {
+  const project = createProject();
+  const checkout = path.join(project, "node_modules/keelson");
+  for (const folder of ["../@lmdb", "dist/programs/lmdb"]) rmSync(path.join(checkout, folder), { recursive: true });
+  assert.equal(await runEmbedded(project, "new"), "works\n");
+  const { status, stderr } = await runKeelson(project, "snapshot", "restore", "backup.db", "--data-dir=from-backup");
+  assert.equal(status, 0, stderr);
+  await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout });
+  await write(cluster.member(0), "key");
+  for (const member of cluster.members)
+    assert.deepEqual([await read(member, "key"), await engineOf(member)], ["1", "sqlite"]);
+});
 
 test("a missing binary is explained, and installing lmdb fixes it", async () => {
   const project = createProject();

@@ -9,6 +9,7 @@ import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
 import { CLUSTER_VERSIONS, checkOut, RELEASES, type Release, skipWithout } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { converted } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
 import { skipInShortRun } from "../../support/short-run.ts";
 import { Channel } from "../../support/wire/channel.ts";
@@ -184,6 +185,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await restart(1, old); // until all are upgraded, there is a way back
   await restart(1);
   await restart(2);
+  for (const member of cluster.members) await converted(member);
   for (const writer of writers) await writer.stop();
   const logs = (): readonly string[] => cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8"));
   await eventually("all members log the newest version", () =>
@@ -218,16 +220,8 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await late.stop();
   late.checkout = old;
   late.start();
-  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${CLUSTER_VERSIONS[release]} only: start that member with a newer program`;
-  // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
-  if (CLUSTER_VERSIONS[release] === 1) {
-    await eventually("all members log the refusal", () => logs().every((log) => log.includes(refusal)));
-  } else if (CLUSTER_VERSIONS[release] < NEWEST_VERSION) {
-    assert.equal(await late.ended(), 2);
-  } else {
-    await late.ready(); // the cluster version is still its own
-  }
-  await late.kill();
+  assert.equal(await late.ended(), 2);
+  assert.match(late.log, /says format version 3/);
   late.checkout = undefined;
   late.start();
   await late.ready();

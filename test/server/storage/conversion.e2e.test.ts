@@ -1,0 +1,192 @@
+// The conversion of a store from lmdb to SQLite, with real members of this version and of release 0.5.0.
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import type { open } from "../../../src/embedded/index.ts";
+import { processesIn } from "../../embedded/processes.ts";
+import { buildRelease, buildToday } from "../../releases/programs.ts";
+import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { keelson, post } from "../../releases/stored.ts";
+import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { engineOf, hasOnlySqlite, storeFilesIn } from "../../support/cluster/store-engine.ts";
+import { eventually } from "../../support/eventually.ts";
+import { runInNamespaces, withoutNamespaces } from "../../support/namespaces.ts";
+import { ROOT } from "../../support/repository.ts";
+import { skipWithout } from "../../support/system-programs.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+
+const RELEASE = "a7c46200";
+const LMDB_FILE = "store-1/1.mdb";
+const COPY = "store-1/2.sqlite.new";
+const SQLITE_FILE = "store-1/2.sqlite";
+
+/** The member is killed when it enters one of the system `calls` on `file`, and then has `version` and `files`. */
+const CRASHES = [
+  { step: "while writing the copy", calls: "fsync", file: COPY, version: 2, files: [LMDB_FILE, COPY] },
+  { step: "before raising the version", calls: "/^rename", file: "version.new", version: 2, files: [LMDB_FILE, COPY] },
+  { step: "before renaming the copy", calls: "/^rename", file: COPY, version: 3, files: [LMDB_FILE, COPY] },
+  {
+    step: "before deleting the original",
+    calls: "/^unlink",
+    file: LMDB_FILE,
+    version: 3,
+    files: [LMDB_FILE, SQLITE_FILE],
+  },
+];
+
+process.env["XDG_CACHE_HOME"] = temporaryDirectory();
+
+const storeOf = ({ dataDir }: MemberProcess) => path.join(dataDir, "member", "store");
+const hashOf = (member: MemberProcess) => post(member, { path: "maintenance/hashkv", request: {} });
+
+async function restart(member: MemberProcess, checkout: string | undefined): Promise<void> {
+  await member.stop();
+  member.checkout = checkout;
+  member.start();
+  await member.ready();
+}
+
+async function fill(member: MemberProcess, count: number, valueBytes: number): Promise<void> {
+  await using client = clientOf(member);
+  await Promise.all(Array.from({ length: count }, (_, at) => client.put(`key${at}`, "v".repeat(valueBytes))));
+}
+
+describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, async () => {
+  const { directory: old } = await buildRelease(RELEASE);
+
+  test("can be rolled back after a defragmentation and a snapshot, until the last member is upgraded", async () => {
+    const flags = ["--max-log-bytes=1048576"];
+    await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old, flags });
+    const [member, other] = [cluster.member(0), cluster.member(1)];
+    await member.stop();
+    await write(other, "key0");
+    await fill(other, 100, 100_000);
+    for (const running of cluster.members.slice(1))
+      await eventually("the log is compacted", () => globSync("**/*.snap", { cwd: running.dataDir }).length > 0);
+    await restart(member, undefined);
+    await member.logs("installed a snapshot from the leader");
+    await using client = clientOf(member);
+    await client.maintenance.defragment();
+    assert.equal(await engineOf(member), "lmdb");
+    await restart(member, old);
+    assert.deepEqual(await hashOf(member), await hashOf(other));
+  });
+
+  test("survives a crash at each step of its conversion", { skip: skipWithout("strace") }, async () => {
+    await using cluster = await Cluster.start({ product: "keelson", checkout: old });
+    const member = cluster.member(0);
+    await fill(member, 100, 1000);
+    const hash = await hashOf(member);
+    await member.stop();
+    member.checkout = undefined;
+    member.reportsExit = false;
+    // Each start recovers from the previous crash, and gets one step further.
+    for (const { step, calls, file, version, files } of CRASHES) {
+      const filter = [`-P${path.join(storeOf(member), file)}`, `-etrace=${calls}`];
+      member.prefix = ["strace", "-f", "-o/dev/null", ...filter, `-einject=${calls}:signal=KILL`];
+      member.start();
+      await eventually(`the member is killed ${step}`, () => !member.isRunning);
+      assert.deepEqual(storeFilesIn(member.dataDir), files, step);
+      assert.equal(JSON.parse(readFileSync(path.join(storeOf(member), "version"), "utf8")).version, version, step);
+    }
+    member.prefix = [];
+    await restart(member, undefined);
+    assert.deepEqual(storeFilesIn(member.dataDir), [SQLITE_FILE]);
+    assert.deepEqual(await hashOf(member), hash);
+  });
+
+  test("is rejected by 0.5.0 once it is converted, and a backup is the way back", async () => {
+    await using cluster = await Cluster.start({ product: "keelson", checkout: old });
+    const member = cluster.member(0);
+    await fill(member, 100, 1000);
+    await restart(member, undefined);
+    await member.logs("converted the store from lmdb to SQLite");
+    await write(member, "after", "the conversion");
+    const hash = await hashOf(member);
+    await member.stop();
+
+    const database = () => readFileSync(path.join(storeOf(member), SQLITE_FILE));
+    const bytes = database();
+    member.reportsExit = false;
+    await assert.rejects(restart(member, old));
+    assert.equal(await member.ended(), 2);
+    assert.match(member.log, /says format version 3; this program reads versions 1 and 2/);
+    assert.ok(database().equals(bytes));
+
+    const { directory } = cluster;
+    keelson(["snapshot", "save", "rollback.db", `--data-dir=${member.dataDir}`], { checkout: ROOT, directory });
+    member.addFlags(`--data-dir=${path.join(directory, "restored")}`);
+    const flags = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
+    const words = ["snapshot", "restore", "rollback.db", ...flags.map((flag) => `--${flag}=${member.flag(flag)}`)];
+    keelson(words, { checkout: old, directory });
+    await restart(member, old);
+    assert.equal(await read(member, "after"), "the conversion");
+    assert.deepEqual(await hashOf(member), hash);
+  });
+
+  test("keeps serving from lmdb until its copy fits", { skip: withoutNamespaces }, () => {
+    const program = `
+      import assert from "node:assert/strict";
+      import fs from "node:fs";
+      import { freeBytes } from "./src/db/adapters/index.ts";
+      import { read, write } from "./test/support/cluster/auto-cluster.ts";
+      import { Cluster } from "./test/support/cluster/cluster.ts";
+      import { converted, engineOf } from "./test/support/cluster/store-engine.ts";
+      const [volume, checkout] = process.argv.slice(1);
+      await using cluster = await Cluster.start({ product: "keelson", checkout });
+      const member = cluster.member(0);
+      for (let at = 0; at < 20; at++) await write(member, "key" + at, "v".repeat(1 << 20));
+      await member.stop();
+      fs.writeFileSync(volume + "/other", Buffer.alloc(freeBytes(volume) - (24 << 20)));
+      member.checkout = undefined;
+      member.start();
+      await member.logs(/needs \\d+ MiB, but only \\d+ MiB are free.*keeps serving from lmdb/);
+      await write(member, "meanwhile");
+      assert.equal(await engineOf(member), "lmdb");
+      fs.rmSync(volume + "/other");
+      await converted(member);
+      assert.equal(await read(member, "meanwhile"), "1");`;
+    const script = `mount -t tmpfs -o size=128m tmpfs "$1" && TMPDIR="$1" "$3" --input-type=module -e "$4" "$1" "$2"`;
+    const args = [temporaryDirectory(), old, process.execPath, program];
+    const { status, stderr } = runInNamespaces(script, { args, cwd: ROOT });
+    assert.equal(status, 0, stderr);
+  });
+
+  const linux = { skip: process.platform !== "linux" && "needs Linux" };
+
+  test("is not converted by a shared member while a process of 0.5.0 is attached", linux, async (t) => {
+    t.mock.method(console, "error", () => undefined);
+    const openOf = async (directory: string): Promise<typeof open> =>
+      (await import(path.join(directory, "dist/library/embedded/index.js"))).open;
+    const openOld = await openOf(old);
+    const openNew = await openOf((await buildToday()).directory);
+    const options = { dir: path.join(temporaryDirectory(), "data"), shared: true };
+    const memberExited = () => eventually("the member has exited", () => processesIn(options.dir).length === 0);
+    {
+      await using older = await openOld(options);
+      const firstMember = processesIn(options.dir);
+      await using newer = await openNew(options);
+      assert.notDeepEqual(processesIn(options.dir), firstMember);
+      // The key outlives the period in which a new member waits for older processes in any case.
+      await newer.put("timer", "", { ttlSeconds: 7 });
+      await eventually("the key has expired", async () => (await older.getKey("timer")) === undefined);
+      assert.equal(await older.increment("count"), 1);
+    }
+    await memberExited();
+    assert.deepEqual(storeFilesIn(options.dir), [LMDB_FILE]);
+    {
+      await using older = await openOld(options); // a cold start, with the member of 0.5.0
+      assert.equal(await older.increment("count"), 2);
+      await using _newer = await openNew(options);
+      await older.stop();
+      await eventually("the store is converted", () => hasOnlySqlite(options.dir));
+    }
+    await memberExited();
+    await assert.rejects(openOld(options), /says format version 3/);
+    await using newer = await openNew(options);
+    assert.equal(await newer.increment("count"), 3);
+  });
+});
