@@ -1,4 +1,4 @@
-// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Bun and Deno. See installed.ts.
+// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Node 24.0, Bun and Deno. See installed.ts.
 import assert from "node:assert/strict";
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -92,6 +92,15 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     await tour(process.execPath, [yarn, "node"], cwd);
   });
 
+  test("the oldest supported version of Node runs the tour", linux, async () => {
+    const prefix = folder(workshop, "oldest-node", {});
+    const name = `node-linux-${process.arch}`;
+    const words = ["install", `--prefix=${prefix}`, "--no-audit", "--no-fund", "--prefer-offline", `${name}@24.0.0`];
+    const { status, stderr } = await runProgram("npm", words, { env, inheritsEnv: false });
+    assert.equal(status, 0, stderr);
+    await tour(path.join(prefix, "node_modules", name, "bin", "node"), [], folder(project, "oldest-node", {}));
+  });
+
   test("Bun runs the tour", async () => {
     await installed();
     await tour(toolIn("@oven/*/bin/bun"), ["--no-install"], folder(project, "bun", {}));
@@ -122,6 +131,7 @@ async function tour(runtime: string, words: readonly string[], cwd: string): Pro
   const options = { cwd, env: { ...env, ...OFFLINE, NO_COLOR: "1" }, inheritsEnv: false };
   const { status, stdout, stderr } = await runProgram(runtime, [...words, "tour.mjs"], options);
   assert.deepEqual({ status, stdout }, { status: 0, stdout: "Ada 1\n" }, stderr);
+  assert.doesNotMatch(stderr, /ExperimentalWarning.*SQLite/);
   for (const dir of ["private", "shared"])
     await eventually("the member exits", () => !existsSync(path.join(cwd, dir, "run", "client.sock")));
 }

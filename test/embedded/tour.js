@@ -7,6 +7,7 @@ import { open } from "keelson/embedded";
 const alone = await open({ dir: "private" });
 await alone.put("users/1", '{"name":"Ada"}', { ttlSeconds: 3600 });
 await assert.rejects(open({ dir: "private" }), /is in use/);
+await alone.maintenance.defragment();
 await alone.backup("backup.db");
 await alone.stop();
 assert.equal(alone.failed.aborted, false);
