@@ -27,7 +27,8 @@ export interface LoopRow {
   readonly prepare: (cluster: Cluster, connections: readonly LeanClient[]) => Promise<Loop["call"]>;
 }
 
-function unary(method: Uint8Array, requests: readonly Uint8Array[]): LoopRow["prepare"] {
+/** Sends the encoded `requests` in rotation. */
+export function unary(method: Uint8Array, requests: readonly Uint8Array[]): LoopRow["prepare"] {
   return async () =>
     (connection, { call, done }) => {
       connection.call(method, requests[call % requests.length] ?? new Uint8Array(0), answered(done));

@@ -1,0 +1,165 @@
+// Compares the storage engine of this checkout with that of an earlier release, in alternating runs. It uses single
+// members, and more keys than the record cache holds, so that the engine has the largest possible effect. Needs Linux.
+//
+//   node bench/storage.ts --release DIR [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD]
+//
+// DIR is a checkout of the release. Run `npm run setup` and `npm run build` in both checkouts first. If the release uses
+// lmdb, the last line reports the conversion of its store.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Cluster } from "../test/support/cluster/cluster.ts";
+import type { MemberProcess } from "../test/support/cluster/member-process.ts";
+import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
+import { ROOT } from "../test/support/repository.ts";
+import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+import { fail, positiveNumber, wholeNumber } from "./command-line.ts";
+import { fill, IN_FLIGHT } from "./peer/fill.ts";
+import { type LoopRow, loopRow, measureRow, unary } from "./peer/loop-rows.ts";
+import { compare, markdownOf, short } from "./peer/report.ts";
+import { encodeGet, encodePut, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
+import { measureInTurns, type Reading, type Row } from "./peer/row.ts";
+import { connectTo } from "./peer/throughput.ts";
+import { anonymousBytes, residentBytes } from "./peer/usage.ts";
+
+const MIB = 1024 * 1024;
+const OPEN_PROGRAM = `
+  const beganMs = performance.now();
+  const { open } = await import("keelson/embedded");
+  const db = await open({ dir: process.argv[1] });
+  const openMs = performance.now() - beganMs;
+  await db.put("key", "value");
+  await db.stop();
+  console.log(JSON.stringify([openMs, performance.now() - beganMs]));`;
+
+const { values: flags } = parseArgs({
+  options: {
+    release: { type: "string" },
+    keys: { type: "string", default: "200000" },
+    rounds: { type: "string", default: "5" },
+    seconds: { type: "string", default: "5" },
+    only: { type: "string", default: "" },
+  },
+});
+const release = path.resolve(flags.release ?? fail("--release DIR is required"));
+const keys = wholeNumber("keys", flags.keys);
+const rounds = wholeNumber("rounds", flags.rounds);
+const seconds = positiveNumber("seconds", flags.seconds);
+const cacheHome = temporaryDirectory();
+
+await using servers = new AsyncDisposableStack();
+const filledClusters = new Map<string, Cluster>();
+
+const scatteredGets = Array.from({ length: keys }, (_, at) =>
+  encodeGet(keyOf((at * 7919) % keys), { serializable: false }),
+);
+const largePuts = Array.from({ length: 100 }, (_, at) => encodePut(keyOf(at), new Uint8Array(100_000).fill(at)));
+
+/** A side is the directory of a checkout. */
+const ROWS: readonly Row<string>[] = [
+  { name: "embedded open", warmUp: measureOpen, measure: measureOpen },
+  { name: "idle member", measure: measureIdle },
+  writeRow(loopRow("put, 100 clients")),
+  writeRow({ name: "put of 100 KB, 10 clients", clients: 10, prepare: unary(METHODS.put, largePuts) }),
+  readRow({ name: "uncached get, 100 clients", clients: 100, prepare: unary(METHODS.range, scatteredGets) }),
+  readRow(loopRow("range of 10,000 keys, 1 client")),
+  readRow({ name: "uncached range of 50,000 keys", clients: 1, prepare: unary(METHODS.range, [encodeRange(50_000)]) }),
+  { name: `restart with ${short(keys)} keys`, warmUp: filled, measure: measureRestart },
+];
+
+const chosen = ROWS.filter(({ name }) => name.includes(flags.only));
+const figures = await measureInTurns(chosen, { keelson: ROOT, peer: release }, { rounds, onRow: () => undefined });
+console.log(markdownOf(figures.map(compare), "release"));
+const released = filledClusters.get(release)?.member(0);
+if (released !== undefined && !hasOnlySqlite(released.dataDir)) console.log(await measureConversion(released));
+
+/** Returns the side's cluster with `keys` keys, which is created at the first call. */
+async function filled(checkout: string): Promise<Cluster> {
+  const existing = filledClusters.get(checkout);
+  if (existing !== undefined) return existing;
+  const cluster = servers.use(await Cluster.start({ product: "keelson", checkout }));
+  const connections = await connectTo(cluster, IN_FLIGHT);
+  await fill(connections, keys);
+  for (const connection of connections) connection.close();
+  filledClusters.set(checkout, cluster);
+  return cluster;
+}
+
+/** Each round has a new member, so that the faster side does not get a larger store. */
+function writeRow(row: LoopRow): Row<string> {
+  return {
+    name: row.name,
+    async measure(checkout) {
+      await using cluster = await Cluster.start({ product: "keelson", checkout });
+      await measureRow(cluster, row, 2);
+      return await measureThroughput(cluster, row);
+    },
+  };
+}
+
+function readRow(row: LoopRow): Row<string> {
+  const measure = async (checkout: string) => measureThroughput(await filled(checkout), row);
+  return { name: row.name, warmUp: measure, measure };
+}
+
+async function measureThroughput(cluster: Cluster, row: LoopRow): Promise<Reading[]> {
+  const { perSecond, serverCpu, failures } = await measureRow(cluster, row, seconds);
+  assert.equal(failures, 0, `${row.name}: requests have failed`);
+  return [
+    ["throughput", perSecond, "/s"],
+    ["server CPU", serverCpu, "µs/op"],
+  ];
+}
+
+async function measureOpen(checkout: string): Promise<Reading[]> {
+  const words = ["--input-type=module", "-e", OPEN_PROGRAM, temporaryDirectory()];
+  const env = { ...process.env, NODE_COMPILE_CACHE: undefined, XDG_CACHE_HOME: cacheHome };
+  return ["new", "existing"].flatMap((kind): Reading[] => {
+    const output = execFileSync(process.execPath, words, { cwd: checkout, env, encoding: "utf8" });
+    const [openMs, totalMs] = JSON.parse(output);
+    return [
+      [`${kind} directory`, openMs, "ms"],
+      [`${kind} directory, with a put and stop`, totalMs, "ms"],
+    ];
+  });
+}
+
+async function measureIdle(checkout: string): Promise<Reading[]> {
+  await using cluster = await Cluster.start({ product: "keelson", checkout });
+  await delay(1000 * seconds);
+  return [["memory", residentBytes(pidOf(cluster.member(0))) / MIB, "MiB"]];
+}
+
+async function measureRestart(checkout: string): Promise<Reading[]> {
+  const member = (await filled(checkout)).member(0);
+  await member.kill();
+  const beganMs = performance.now();
+  member.start();
+  await member.ready();
+  return [
+    ["time", (performance.now() - beganMs) / 1000, "s"],
+    ["memory", residentBytes(pidOf(member)) / MIB, "MiB"],
+  ];
+}
+
+/** Restarts the release's member with this checkout. The memory leaves out mapped files. */
+async function measureConversion(member: MemberProcess): Promise<string> {
+  await member.stop();
+  member.checkout = ROOT;
+  member.start();
+  await member.ready();
+  const memoryMib = () => anonymousBytes(pidOf(member)) / MIB;
+  const samples = [memoryMib()];
+  const sampling = setInterval(() => samples.push(memoryMib()), 50);
+  const result = /^.*converted the store.*$/m;
+  await member.logs(result).finally(() => clearInterval(sampling));
+  const { ms, bytesBefore, bytes } = JSON.parse(result.exec(member.log)?.[0] ?? "");
+  const memory = `memory ${short(samples[0] ?? 0)} MiB at the start and ${short(Math.max(...samples))} MiB at the peak`;
+  return `\nconversion: ${short(ms / 1000)} s; ${memory}; file ${short(bytesBefore / MIB)} to ${short(bytes / MIB)} MiB`;
+}
+
+function pidOf({ name, pid }: MemberProcess): number {
+  return pid ?? assert.fail(`${name} has exited`);
+}
