@@ -73,6 +73,8 @@ test("the unit permits every system call and address family that a member uses",
   const calls = new Set(trace.match(/(?<=^\d+ +)\w+(?=\()/gm));
   const families = new Set(trace.match(/(?<=socket(pair)?\()AF_\w+/g));
   assert.ok(calls.has("fdatasync") && families.has("AF_UNIX"), "the trace is incomplete");
+  // This test runs as root, unlike the unit. Only then does SQLite set the owner of its WAL, and it ignores a failure.
+  calls.delete("fchown");
 
   const [allowed = "", denied = ""] = settingsOf("SystemCallFilter");
   const [allowedCalls, deniedCalls] = [callsOf(allowed), callsOf(denied.replace(/^~/, ""))];
