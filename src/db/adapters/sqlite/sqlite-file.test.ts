@@ -63,6 +63,19 @@ test("a view postpones the checkpoint, whose size is reported, until the view is
   await file.close();
 });
 
+test("the WAL does not grow if each view is replaced as soon as it is closed", async () => {
+  const file = open(newPath());
+  for (let round = 0; round < 10; round++) {
+    const view = file.view();
+    assert.equal(countOf(view), round);
+    await file.write([puts(1, 100_000, round)]).flushed;
+    assert.equal(countOf(view), round);
+    assert.ok(walBytes(file.path) < 200_000, `${walBytes(file.path)} bytes in round ${round}`);
+    view.close();
+  }
+  await file.close();
+});
+
 test("after a crash, a read-only open finds the rows in the WAL, and changes no file", async () => {
   const file = open(newPath());
   const view = file.view();

@@ -3,10 +3,13 @@
 //
 // SQLite appends a transaction to its write-ahead log (WAL), and a checkpoint later copies the pages into the database.
 // Here, a checkpoint follows every transaction, and empties the WAL. A member commits in large batches, so this costs
-// little, and the WAL normally holds neither disk space nor flushed data.
+// little, and the WAL is normally empty.
 //
-// The exception is an open view, which needs the old pages of the database. SQLite could then copy only a part of the
-// WAL, and would not sync that part. So transactions accumulate in the WAL until the last view is closed.
+// The exception is a view of an older state, which needs the old pages of the database. SQLite could then copy only a
+// part of the WAL, and would not sync that part. So transactions accumulate in the WAL until such views are closed.
+//
+// A view is therefore pinned to its state as late as possible: just before the next transaction. If one snapshot
+// transfer ends and another starts immediately, the checkpoint still runs between them.
 import type { DatabaseSync } from "node:sqlite";
 import type { Bounds, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { mapBytes } from "../store/address-space.ts";
@@ -21,17 +24,23 @@ const CONNECT_WRITER = "SELECT 1 FROM sqlite_schema; PRAGMA busy_timeout = 0;";
 /** A view mostly reads each page once. */
 const VIEW_CACHE_KIB = 256;
 
+interface OpenView {
+  readonly reader: SqliteReader;
+  /** Until the view is pinned, it shows the newest state, like the main reader. */
+  isPinned: boolean;
+}
+
 export class SqliteFile implements StoreFile {
   readonly path: string;
   private readonly onFailure: FileOptions["onFailure"];
-  /** It is always in a read transaction, because starting one for every read is slow. See `renewReader`. */
+  /** It is always in a read transaction, because starting one for every read is slow. See `renewReaders`. */
   private readonly reader: SqliteReader;
   private readonly writer: SqliteWriter;
-  /** Only a write reports a failure to connect, so that a startup that finds the file damaged can still close it. */
+  /** A connection error is reported by the first write. This lets the startup code close a corrupt file. */
   private readonly connected: Promise<void>;
   /** The last task of the writer. After a failure, it never settles, so a failed sync is never retried. */
   private lastTask: Promise<void>;
-  private openViews = 0;
+  private readonly views = new Set<OpenView>();
   /** The connection of a closed view. The next view reuses it, and so needs no new file descriptors. */
   private idleReader: SqliteReader | undefined;
   private isWalEmpty = true;
@@ -71,11 +80,13 @@ export class SqliteFile implements StoreFile {
   }
 
   write(commits: readonly (readonly Write[])[]): Written {
+    const earlierViews = [...this.views];
     const visible = this.enqueue(async () => {
       await this.connected;
+      for (const view of earlierViews) this.pin(view);
       await this.writer.commit(commits);
       this.isWalEmpty = false;
-      this.renewReader();
+      this.renewReaders();
     });
     return { visible, flushed: this.enqueue(() => this.checkpoint()) };
   }
@@ -84,12 +95,12 @@ export class SqliteFile implements StoreFile {
     const reader = this.idleReader ?? this.connectView();
     this.idleReader = undefined;
     reader.begin();
-    reader.totalBytes(); // any read takes the snapshot
-    this.openViews++;
+    const view = { reader, isPinned: false };
+    this.views.add(view);
     return {
       get: (table, key) => reader.get(table, key),
       range: (table, bounds) => reader.range(table, bounds),
-      close: () => this.closeView(reader),
+      close: () => this.closeView(view),
     };
   }
 
@@ -118,38 +129,45 @@ export class SqliteFile implements StoreFile {
     }
   }
 
-  private closeView(reader: SqliteReader): void {
-    this.openViews--;
-    reader.end();
+  private pin(view: OpenView): void {
+    if (view.isPinned || !this.views.has(view)) return;
+    view.reader.totalBytes(); // any read takes the snapshot
+    view.isPinned = true;
+  }
+
+  private closeView(view: OpenView): void {
+    this.views.delete(view);
+    view.reader.end();
     this.idleReader?.close();
-    this.idleReader = reader;
-    if (this.openViews === 0 && !this.isWalEmpty) void this.enqueue(() => this.checkpoint());
+    this.idleReader = view.reader;
+    if (view.isPinned) void this.enqueue(() => this.checkpoint());
   }
 
   /**
-   * Empties the WAL, unless a view is open. This takes two passes if the main reader reads during the first one: it then
-   * uses the WAL, so SQLite copies the pages, but cannot truncate the file. Once renewed, it uses only the database.
+   * Empties the WAL, unless a view is pinned. A reader that is active during the first pass uses the WAL, so SQLite
+   * copies the pages, but cannot truncate the file. In the second pass, the renewed readers use only the database.
    */
   private async checkpoint(): Promise<void> {
     for (let pass = 0; pass < 2; pass++) {
-      if (this.isWalEmpty || this.openViews > 0) return;
-      this.renewReader();
+      const hasPinnedView = [...this.views].some(({ isPinned }) => isPinned);
+      if (this.isWalEmpty || hasPinnedView) return;
+      this.renewReaders();
       if ((await this.writer.checkpoint()) === "blocked") continue;
       this.isWalEmpty = true;
-      this.renewReader();
+      this.renewReaders();
       this.fileBytes = this.reader.totalBytes();
     }
   }
 
-  /** Moves the main reader to the newest state. */
-  private renewReader(): void {
-    this.reader.end();
-    this.reader.begin();
+  /** Moves the main reader, and the views that are not pinned, to the newest state. */
+  private renewReaders(): void {
+    this.reader.renew();
+    for (const { reader, isPinned } of this.views) if (!isPinned) reader.renew();
   }
 
   /**
-   * Runs a task of the writer after all earlier tasks. A deleted file skips its tasks: if the thread was still starting,
-   * it has found no file under this path, or a different one.
+   * Runs a task of the writer after all earlier tasks. A deleted file skips its tasks, because the writer thread may
+   * have started after the deletion, and may have opened a new file with the same path.
    */
   private enqueue(task: () => Promise<void>): Promise<void> {
     this.lastTask = this.lastTask.then(async () => {

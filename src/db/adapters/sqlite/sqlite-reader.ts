@@ -61,6 +61,12 @@ export class SqliteReader implements EngineReader {
     if (this.database.isTransaction) this.query("ROLLBACK");
   }
 
+  /** Starts another read transaction, which sees the newest state. */
+  renew(): void {
+    this.end();
+    this.begin();
+  }
+
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     const row = this.query<[Uint8Array | null] | undefined>(QUERIES[table].value, key);
     if (row === undefined) return undefined;

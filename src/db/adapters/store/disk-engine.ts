@@ -19,7 +19,7 @@ import {
 import { nextTransaction, PendingRows } from "./pending-rows.ts";
 import type { EngineSizes, FileFormat, StoreFile } from "./store-file.ts";
 
-/** An open view keeps old pages from being reused, so an unused one is closed after this time. */
+/** The files keep growing while a view is open, so an unused one is closed after this time. */
 const DEFAULT_VIEW_MS_MAX = 3_600_000;
 
 export interface DiskEngineOptions {
@@ -91,14 +91,17 @@ export class DiskEngine implements Engine {
       this.failure = error;
       onFailure(error);
     };
+    let file: StoreFile | undefined;
     try {
       if (!isReadOnly) makeDirectory(directory);
       this.generation = newestGeneration(directory) ?? { number: 1, format: options.newFormat ?? SQLITE };
-      this.file = this.openFile(this.generation);
+      file = this.openFile(this.generation);
+      this.file = file;
       if (isReadOnly) return;
       syncNow(directory); // the name of the newest file must be durable before an older file is deleted
       removeOthers(directory, this.generation);
     } catch (error) {
+      void file?.close();
       throw storageError(`open the store in ${directory}`, error);
     }
   }

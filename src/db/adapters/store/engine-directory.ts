@@ -44,7 +44,7 @@ export class EngineDirectory implements Engines {
     });
   }
 
-  /** Is "lmdb" until all open engines have been converted. */
+  /** Returns "lmdb" if any open engine has not been converted yet. */
   get format(): FileFormat["name"] {
     return [...this.openEngines.values()].some(({ format }) => format === LMDB) ? "lmdb" : "sqlite";
   }

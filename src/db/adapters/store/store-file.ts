@@ -24,10 +24,10 @@ export interface StoreFile extends EngineReader {
   readonly path: string;
   /** Writes the commits as one transaction, on another thread. Wait for `flushed` before the next call. */
   write(commits: readonly (readonly Write[])[]): Written;
-  /** Opens a read transaction, which later writes do not affect. */
+  /** Opens a view that later calls of `write` do not affect. A write in progress may appear in it at any time. */
   view(): EngineView;
   sizes(): EngineSizes;
-  /** Estimates the size of the pages that the rows would occupy in a new SQLite file. Only other formats have it. */
+  /** Estimates the size of the rows in a new SQLite file. Only lmdb files implement this method. */
   convertedBytes?(): number;
   /** Reports that the file has been deleted, so writes need not reach it any more. Open views remain readable. */
   markDeleted?(): void;

@@ -26,7 +26,7 @@ const RESEND_TICKS = 5;
 /** The leader aborts the transfer after this many ticks without a response. */
 const GIVE_UP_TICKS = 100;
 /**
- * The timeout for chunks that may still be queued. An open stream keeps the engine from reusing pages, so the timeout
+ * The timeout for chunks that may still be queued. The store's files grow while a stream is open, so the timeout
  * must be finite.
  */
 const QUEUED_TICKS_MAX = 6000;
