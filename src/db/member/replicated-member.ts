@@ -250,10 +250,15 @@ export class ReplicatedMember implements Member {
     return this.engines.format;
   }
 
-  /** Converts the store to SQLite. See EngineMaintenance.convert. */
-  async convertStore(limits: ConversionLimits): Promise<void> {
+  /**
+   * Converts the store to SQLite (see EngineMaintenance.convert). The conversion delays commits, which does not count as
+   * a hung disk unless `stalled` resolves.
+   */
+  async convertStore(limits: ConversionLimits, stalled: Promise<void>): Promise<void> {
     assert(this.engines.convert !== undefined, "only a store on disk is converted");
-    await this.disk.suspendDuring(this.engines.convert(limits));
+    const converted = this.engines.convert(limits);
+    await this.disk.suspendDuring(Promise.race([converted, stalled]));
+    await converted;
   }
 
   status(): MemberStatus {

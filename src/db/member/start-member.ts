@@ -167,7 +167,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   };
 }
 
-/** An older release rejects a newer cluster version just as it rejects a converted store, so both must wait. */
+/** Delays cluster version 7 while an older release, which rejects that version, may still need the data directory. */
 function versionMaxOf({ storage, isSharedWithOlderRelease }: MemberHost): number {
   const keepsOldFormat = isSharedWithOlderRelease?.() === true && storage.engines.format === "lmdb";
   return keepsOldFormat ? VERSION_WITH.sqliteStores - 1 : NEWEST_VERSION;

@@ -10,7 +10,7 @@ const ATTACH_MS = 5000;
 
 export class OlderReleases {
   readonly #connections = new Set<Socket>();
-  /** The time until which an older process is expected. The first query starts it, because loading a store takes long. */
+  /** The end of the wait for older processes. The wait starts at the first call, after the store has been loaded. */
   #expectedUntilMs: number | undefined;
 
   mayBeAttached(): boolean {

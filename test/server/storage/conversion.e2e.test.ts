@@ -10,6 +10,7 @@ import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { keelson, post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { HANG_MS } from "../../support/cluster/delay-disk.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { engineOf, hasOnlySqlite, storeFilesIn } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -96,6 +97,19 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     await restart(member, undefined);
     assert.deepEqual(storeFilesIn(member.dataDir), [SQLITE_FILE]);
     assert.deepEqual(await hashOf(member), hash);
+  });
+
+  test("has its disk monitored during a conversion that hangs", { skip: skipWithout("strace") }, async () => {
+    await using cluster = await Cluster.start({ product: "keelson", checkout: old });
+    const member = cluster.member(0);
+    // With -D, the member remains the child process, and killing strace ends the hang.
+    const filter = [`-P${path.join(storeOf(member), COPY)}`, "-etrace=fsync"];
+    member.prefix = ["strace", "-D", "-f", "-o/dev/null", ...filter, `-einject=fsync:delay_enter=${HANG_MS}ms`];
+    await restart(member, undefined);
+    await write(member, "key");
+    const tracer = /^TracerPid:\s+([1-9]\d*)/m.exec(readFileSync(`/proc/${member.pid}/status`, "utf8"))?.[1];
+    await member.logs("the disk of the store hangs").finally(() => process.kill(Number(tracer), "SIGKILL"));
+    await member.logs("converted the store");
   });
 
   test("is rejected by 0.5.0 once it is converted, and a backup is the way back", async () => {

@@ -41,7 +41,7 @@ function singleMember({ sizeMib = 100, duringCopy = (_attempt: number): void => 
 test("a conversion that would delay writes is abandoned, and retried with a growing delay", async () => {
   const { member, store, warnings, run } = singleMember({
     duringCopy(attempt) {
-      store.unflushedBytes = attempt <= 6 ? 2 * MIB : MIB;
+      store.unflushedBytes = attempt <= 6 ? 0.9 * MIB : 0.5 * MIB;
     },
   });
   await run();

@@ -5,6 +5,7 @@
 import { messageOf } from "../../../base/index.ts";
 import { VERSION_WITH } from "../../replica/index.ts";
 import { NO_LEADER } from "../leader-tracker.ts";
+import type { ConversionLimits } from "../ports.ts";
 import { sleep } from "../sleep.ts";
 import { isLockTaken, mayGrantLock, withDefragmentationLock } from "./defragmentation-lock.ts";
 import { marginBytesFor, peakBytesOf } from "./disk-space.ts";
@@ -15,6 +16,10 @@ const CHECK_MS = 100;
 const RETRY_MS = { min: 5000, max: 60_000 };
 /** The delay is also at least this multiple of the failed attempt's duration, which limits the wasted work. */
 const RETRY_FACTOR = 10;
+/** If one batch of rows takes this long, the member resumes its checks for a hung disk. */
+const STALL_MS = 5000;
+/** Writes stay in memory during the copy. They may use this share of the limit at which the replica delays writes. */
+const UNFLUSHED_SHARE_MAX = 3 / 4;
 /** A shutdown waits for the conversion of a store up to this size. Otherwise a short script would never convert. */
 const SMALL_STORE_BYTES = 16 * 1024 * 1024;
 
@@ -62,7 +67,9 @@ async function convert(parts: ConversionParts): Promise<void> {
   const { member, clock, log, signal } = parts;
   const startedAt = clock.now();
   const { dbSize: bytesBefore, dbSizeInUse } = member.status();
-  await member.convertStore({
+  const stalled = Promise.withResolvers<void>();
+  let stallTimer = clock.after(STALL_MS, stalled.resolve);
+  const limits: ConversionLimits = {
     // Unlike a defragmentation, which may be the remedy for a full disk, it always leaves space for further writes.
     reserveBytes: () => {
       const { logNeeds, unstoredBytes } = member.replica;
@@ -70,10 +77,13 @@ async function convert(parts: ConversionParts): Promise<void> {
       return logNeeds.nextSegmentBytes + peakBytesOf(unstoredBytes, "sqlite") + marginBytes;
     },
     beforeBatch: () => {
+      stallTimer.cancel();
+      stallTimer = clock.after(STALL_MS, stalled.resolve);
       if (signal.aborted && dbSizeInUse > SMALL_STORE_BYTES) throw new Error("the member is stopping");
       requireHarmless(parts);
     },
-  });
+  };
+  await member.convertStore(limits, stalled.promise).finally(() => stallTimer.cancel());
   const ms = Math.round(clock.now() - startedAt);
   const sizes = signal.aborted ? {} : { bytesBefore, bytes: member.status().dbSize }; // a closed store has no size
   log.info({ ...sizes, ms }, "converted the store from lmdb to SQLite");
@@ -82,7 +92,6 @@ async function convert(parts: ConversionParts): Promise<void> {
 /** Throws if the conversion must be abandoned. */
 function requireHarmless({ member, config, isSharedWithOlderRelease }: ConversionParts): void {
   if (isSharedWithOlderRelease?.()) throw new Error("a process of an older release has attached to this member");
-  // Writes stay in memory during the copy. Beyond this limit, the replica would delay further writes until it ends.
-  if (member.watchable.store.unflushedBytes > config.memory.writeBytes)
+  if (member.watchable.store.unflushedBytes > UNFLUSHED_SHARE_MAX * config.memory.writeBytes)
     throw new Error("too much data was written during the copy; it needs a period with fewer writes");
 }
