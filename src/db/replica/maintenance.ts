@@ -11,7 +11,8 @@
 //   turn 6         the last 10,000 rows, "revision 8" and the applied index
 
 import type { LogIndex } from "../../raft/index.ts";
-import { COMMIT_BYTES, DELETION_DISK_BYTES, type WatchableStore } from "../mvcc/index.ts";
+import type { WatchableStore } from "../mvcc/index.ts";
+import { DeletionBudget } from "./deletion-budget.ts";
 import type { ReplicaLimits } from "./options.ts";
 import { ScanBudget } from "./scan-budget.ts";
 
@@ -25,7 +26,7 @@ const COMMIT_SHARE = 1 / 8;
  * lengthen GC pauses.
  */
 const LONG_COMMAND_ROWS = 20_000;
-/** While more commits than this wait for the disk, a command writes no rows ahead, and a scan on a tight disk pauses. */
+/** While more commits than this wait for the disk, a command writes no rows ahead. */
 const COMMITS_WAITING_MAX = 8;
 
 type MaintenanceLimits = Pick<
@@ -51,8 +52,7 @@ export class Maintenance {
   private hasScanned = false;
   /** Whether a compaction scan has finished since the last commit. */
   private hasUncommittedScan = false;
-  /** The most deletions that a commit may have. Undefined if the disk has space for a commit of any usual size. */
-  private deletionsMax: number | undefined;
+  private readonly deletionBudget = new DeletionBudget();
   private dueListener: () => void = () => undefined;
 
   /** While `isShortOfSpace` returns true, compaction scans run at full speed. */
@@ -74,19 +74,17 @@ export class Maintenance {
 
   /**
    * Sets a listener for work that becomes due outside the replica's events. That happens when a client drains its watch
-   * stream, so that the stream's watchers can catch up.
+   * stream, so that the stream's watchers can catch up, and when a paused scan has disk space again.
    */
   onDue(listener: () => void): void {
     this.dueListener = listener;
   }
 
-  /**
-   * Reports the free disk space. A compaction deletes rows from all over the store's file, so a commit of 5,000
-   * deletions can need 80 MiB for a moment. With less space than that, scans commit more often.
-   */
+  /** Reports the free disk space. After the first report, scans need regular reports to continue. See DeletionBudget. */
   setFreeBytes(freeBytes: number): void {
-    const deletions = Math.floor(Math.max(freeBytes, COMMIT_BYTES) / DELETION_DISK_BYTES);
-    this.deletionsMax = deletions < this.limits.commitRows ? deletions : undefined;
+    const wasExhausted = this.deletionBudget.isExhausted;
+    this.deletionBudget.renew(freeBytes, this.watchable.store.unflushedCommits);
+    if (wasExhausted && this.isScanDue) this.dueListener();
   }
 
   get isDue(): boolean {
@@ -94,9 +92,7 @@ export class Maintenance {
   }
 
   private get isScanDue(): boolean {
-    const { compaction, unflushedCommits } = this.watchable.store;
-    if (compaction !== "running") return false;
-    if (this.deletionsMax !== undefined && unflushedCommits > COMMITS_WAITING_MAX) return false;
+    if (this.watchable.store.compaction !== "running" || this.deletionBudget.isExhausted) return false;
     return !this.scanBudget.isExhausted || this.isExpedited || this.isShortOfSpace();
   }
 
@@ -120,7 +116,7 @@ export class Maintenance {
     const isBatchFull =
       pendingWrites >= this.limits.commitRows ||
       sizeBytes - this.committedBytes >= COMMIT_SHARE * this.limits.unflushedBytesMax;
-    return this.isCommitDue || isBatchFull;
+    return this.isCommitDue || isBatchFull || this.deletionBudget.needsCommit;
   }
 
   /** Makes a commit due if there are changes and `commitIntervalMs` has passed, and resumes a paused scan. */
@@ -142,6 +138,7 @@ export class Maintenance {
     this.lastCommitAt = now;
     this.remainingRows = Number.POSITIVE_INFINITY;
     this.watchable.store.commit(appliedIndex);
+    this.deletionBudget.recordCommit(this.watchable.store.unflushedCommits);
     this.committedBytes = this.watchable.store.sizeBytes;
   }
 
@@ -185,10 +182,9 @@ export class Maintenance {
     const { store } = this.watchable;
     const finishedBefore = store.finishedCompactRevision;
     const wasExpedited = this.isExpedited;
-    // The commit is due at half of the limit, so that the next chunk, of up to the other half, cannot exceed it.
-    const halfLimit = Math.floor((this.deletionsMax ?? Number.POSITIVE_INFINITY) / 2);
-    store.continueCompaction(Math.min(this.limits.compactedRecords, halfLimit));
-    if (store.pendingWrites > halfLimit) this.commitSoon();
+    const deletedBefore = store.operations.compacted;
+    store.continueCompaction(Math.min(this.limits.compactedRecords, this.deletionBudget.remaining));
+    this.deletionBudget.spend(store.operations.compacted - deletedBefore);
     this.hasScanned = true;
     if (store.finishedCompactRevision === finishedBefore) return false;
     this.hasUncommittedScan = true;

@@ -28,10 +28,11 @@ const STORE_COPIES = 2;
 /** The total disk space that a write needs, as a multiple of its size. The log holds one more copy. */
 const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
+const FLUSH_POLL_MS = 2;
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
-type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage">;
+type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage" | "signal">;
 
 export class DiskSpace {
   /** Disk usage from 0 to 1, scaled to be comparable with quota and memory usage. See `diskPressure`. */
@@ -55,7 +56,14 @@ export class DiskSpace {
   private wasSettled = true;
   /** Whether `reserveFor` is holding back all writes. */
   private isReserved = false;
-  private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appendedBytes: 0, appliedIndex: -1 };
+  private isPolling = false;
+  private measured = {
+    atMs: Number.NEGATIVE_INFINITY,
+    sizeBytes: 0,
+    appendedBytes: 0,
+    appliedIndex: -1,
+    unflushedCommits: 0,
+  };
 
   constructor(parts: Parts) {
     this.parts = parts;
@@ -80,11 +88,30 @@ export class DiskSpace {
       member.replica.appendedBytes - measured.appendedBytes,
     );
     const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.guaranteedBytes, MIB);
-    const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
+    const isCompacting = member.watchable.store.compaction === "running";
+    const mayHaveChanged = isAlarmed || isCompacting || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
     // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
     const isSpaceLimited = Number.isFinite(this.roomBytes);
     if (isHolding && this.isAlone && isSpaceLimited) this.parts.replica.commitSoon();
+    if (isCompacting && isSpaceLimited) this.measureAfterFlushes();
+  }
+
+  /**
+   * Measures the disk after each flushed commit of a compaction, because one measurement permits only some deletions
+   * (see DeletionBudget). A flush causes no turn of ReplicaLoop, so this polls instead of waiting for the next tick.
+   */
+  private measureAfterFlushes(): void {
+    const { member, clock, signal } = this.parts;
+    const { store } = member.watchable;
+    if (signal.aborted || store.compaction !== "running") return;
+    if (store.unflushedCommits !== this.measured.unflushedCommits) this.measure();
+    if (store.unflushedCommits === 0 || this.isPolling) return;
+    this.isPolling = true;
+    clock.after(FLUSH_POLL_MS, () => {
+      this.isPolling = false;
+      this.measureAfterFlushes();
+    });
   }
 
   /**
@@ -130,6 +157,7 @@ export class DiskSpace {
       sizeBytes: store.sizeBytes,
       appendedBytes: replica.appendedBytes,
       appliedIndex: replica.appliedIndex,
+      unflushedCommits: store.unflushedCommits,
     };
     const reportedBytes = this.queryFreeBytes();
     if (reportedBytes === undefined) return;

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DeletionBudget } from "./deletion-budget.ts";
+
+const MIB = 1024 * 1024;
+
+test("deletions count against every measurement until their commit is flushed", () => {
+  const budget = new DeletionBudget();
+  budget.renew(9 * MIB, 0);
+  budget.spend(256);
+  budget.renew(9 * MIB, 0);
+  assert.equal(budget.needsCommit, true);
+  budget.recordCommit(1);
+  budget.recordCommit(2);
+  budget.renew(9 * MIB, 2);
+  assert.deepEqual([budget.isExhausted, budget.needsCommit], [true, false]);
+  budget.renew(9 * MIB, 1);
+  assert.equal(budget.remaining, 256);
+});
+
+test("a nearly full disk permits no deletions", () => {
+  const budget = new DeletionBudget();
+  budget.renew(MIB, 0);
+  assert.equal(budget.isExhausted, true);
+});
