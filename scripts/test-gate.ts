@@ -24,8 +24,9 @@ export const OUTSIDE_GATE = [
   // Slow scenarios of the database and of the course's replica.
   "test/course/replica-in-virtual-time.sim.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
-  "test/embedded/{hosts,restore-time,unattended}.e2e.test.ts",
+  "test/embedded/{full-volume,hosts,restore-time,unattended}.e2e.test.ts",
   "test/server/{cluster/{apart,slow-link},process/memory-limits}.e2e.test.ts",
+  "test/server/storage/{damaged-sqlite-wal,full-volume,large-store,sqlite-shell}.e2e.test.ts",
 ];
 
 /** Whether the gate runs a test file, given by its path relative to the repository's root. */

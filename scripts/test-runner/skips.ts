@@ -4,6 +4,9 @@ import type { Finding } from "./run-job.ts";
 /** The reason that test/support/short-run.ts gives. */
 export const SHORT_RUN = "left out of this short run; `.ci/run all` runs it";
 
+/** The reason that test/support/private-volume.ts gives. */
+export const NEEDS_LOOP_DEVICES = "needs root privileges and Linux's loop devices";
+
 /** The reason for which each file may skip tests. A program that can be installed is never one. */
 const LISTED: Readonly<Record<string, string>> = {
   "test/package.e2e.test.ts": SHORT_RUN,
@@ -13,6 +16,11 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/etcd/differential/tester.e2e.test.ts": "only etcd 3.4 carries these requests out",
   // A container usually gets its cgroup read-only.
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
+  // A container usually has no loop devices, and GitHub does not run tests as root.
+  "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/power-loss.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/sqlite-shell.e2e.test.ts": NEEDS_LOOP_DEVICES,
 };
 
 /** Any file may skip a test for this reason on another system, because CI also runs on Linux. */

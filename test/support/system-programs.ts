@@ -24,6 +24,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   promtool: "apt-get install prometheus",
   rclone: INSTALL_S3_TOOLS,
   weed: INSTALL_S3_TOOLS,
+  sqlite3: "apt-get install sqlite3",
   strace: "apt-get install strace",
   "systemd-analyze": "apt-get install systemd",
   etcd: "apt-get install etcd-server",
