@@ -28,7 +28,8 @@ const STORE_COPIES = 2;
 /** The total disk space that a write needs, as a multiple of its size. The log holds one more copy. */
 const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
-const FLUSH_POLL_MS = 2;
+/** With less free space than this, a compaction uses up its deletion budget between two ticks. */
+const FLUSH_POLL = { freeBytesMax: 256 * MIB, intervalMs: 2 };
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
@@ -106,9 +107,9 @@ export class DiskSpace {
     const { store } = member.watchable;
     if (signal.aborted || store.compaction !== "running") return;
     if (store.unflushedCommits !== this.measured.unflushedCommits) this.measure();
-    if (store.unflushedCommits === 0 || this.isPolling) return;
+    if (store.unflushedCommits === 0 || this.isPolling || this.freeBytes > FLUSH_POLL.freeBytesMax) return;
     this.isPolling = true;
-    clock.after(FLUSH_POLL_MS, () => {
+    clock.after(FLUSH_POLL.intervalMs, () => {
       this.isPolling = false;
       this.measureAfterFlushes();
     });
