@@ -10,6 +10,7 @@ import { execFileSync } from "node:child_process";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { Client } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
@@ -19,9 +20,9 @@ import { fail, positiveNumber, wholeNumber } from "./command-line.ts";
 import { fill, IN_FLIGHT } from "./peer/fill.ts";
 import { type LoopRow, loopRow, measureRow, unary } from "./peer/loop-rows.ts";
 import { compare, markdownOf, short } from "./peer/report.ts";
-import { encodeGet, encodePut, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
+import { encodeGet, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
 import { measureInTurns, type Reading, type Row } from "./peer/row.ts";
-import { connectTo } from "./peer/throughput.ts";
+import { connectTo, type Loop } from "./peer/throughput.ts";
 import { anonymousBytes, residentBytes } from "./peer/usage.ts";
 
 const MIB = 1024 * 1024;
@@ -55,14 +56,14 @@ const filledClusters = new Map<string, Cluster>();
 const scatteredGets = Array.from({ length: keys }, (_, at) =>
   encodeGet(keyOf((at * 7919) % keys), { serializable: false }),
 );
-const largePuts = Array.from({ length: 100 }, (_, at) => encodePut(keyOf(at), new Uint8Array(100_000).fill(at)));
+const largeValue = new Uint8Array(100_000).fill(0x61);
 
 /** A side is the directory of a checkout. */
 const ROWS: readonly Row<string>[] = [
   { name: "embedded open", warmUp: measureOpen, measure: measureOpen },
   { name: "idle member", measure: measureIdle },
   writeRow(loopRow("put, 100 clients")),
-  writeRow({ name: "put of 100 KB, 10 clients", clients: 10, prepare: unary(METHODS.put, largePuts) }),
+  writeRow({ name: "put of 100 KB, 10 clients", clients: 10, prepare: prepareLargePuts }),
   readRow({ name: "uncached get, 100 clients", clients: 100, prepare: unary(METHODS.range, scatteredGets) }),
   readRow(loopRow("range of 10,000 keys, 1 client")),
   readRow({ name: "uncached range of 50,000 keys", clients: 1, prepare: unary(METHODS.range, [encodeRange(50_000)]) }),
@@ -97,6 +98,12 @@ function writeRow(row: LoopRow): Row<string> {
       return await measureThroughput(cluster, row);
     },
   };
+}
+
+/** Uses the client library, because the lean client sends only requests that fit into one frame. */
+async function prepareLargePuts({ clientUrls }: Cluster): Promise<Loop["call"]> {
+  const client = servers.use(new Client({ endpoints: clientUrls }));
+  return (_connection, { call, done }) => void client.put(keyOf(call % 100), largeValue).then(() => done(true));
 }
 
 function readRow(row: LoopRow): Row<string> {
