@@ -10,6 +10,7 @@ import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
 import { lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
+import { READ_AHEAD_RECORDS, ReadAhead } from "./read-ahead.ts";
 import {
   isRefused,
   type RangeRequest,
@@ -73,6 +74,7 @@ export class RangeCursor {
   private rest: KeyInterval | undefined;
   /** The number of records that may still be returned. */
   private remaining = Number.POSITIVE_INFINITY;
+  private readAhead: ReadAhead | undefined;
 
   private constructor(state: StoreState, request: RangeRequest, { revision, at }: { revision: number; at: number }) {
     this.revision = revision;
@@ -158,9 +160,10 @@ export class RangeCursor {
 
   /** Returns the next chunk of records. A chunk of only deleted keys is empty, so use `isDone` to detect the end. */
   next(limits: ChunkLimits): readonly StoredKeyValue[] | Refused {
+    if (this.remaining > 1) this.readAhead ??= new ReadAhead(this.state.buffer, () => this.unreadVersions());
     return this.advance(
       limits,
-      (found) => this.recordOf(found),
+      (found) => this.recordOf(found, this.readAhead),
       ({ key, value }) => key.length + value.length,
     );
   }
@@ -205,17 +208,33 @@ export class RangeCursor {
     return items;
   }
 
-  private recordOf(found: Found): StoredKeyValue {
+  private recordOf(found: Found, readAhead?: ReadAhead): StoredKeyValue {
     const { keysOnly = false } = this.request;
     const isAlreadyRead = "value" in found;
     if (isAlreadyRead) return keysOnly ? withoutValue(found) : found;
-    if (!keysOnly) return this.read(found);
+    if (!keysOnly) return this.read(found, readAhead);
     const fromMemory = newestKey(this.state, found);
     return fromMemory ?? withoutValue(this.read(found));
   }
 
-  private read(version: Version): StoredKeyValue {
-    return this.count > CACHED_KEYS_MAX ? fetchUncached(this.state, version) : fetch(this.state, version);
+  private read(version: Version, readAhead?: ReadAhead): StoredKeyValue {
+    return this.usesCache ? fetch(this.state, version, readAhead) : fetchUncached(this.state, version, readAhead);
+  }
+
+  private get usesCache(): boolean {
+    return this.count <= CACHED_KEYS_MAX;
+  }
+
+  /** Returns the next few versions whose records must come from the engine, starting with the one being read. */
+  private unreadVersions(): readonly Version[] {
+    const current = this.position - 1;
+    const versions: Version[] = [];
+    for (const found of this.found.slice(current, current + Math.min(this.remaining, READ_AHEAD_RECORDS))) {
+      if ("value" in found) continue;
+      const isCached = this.usesCache && this.state.records.get(found) !== undefined;
+      if (!isCached) versions.push(found);
+    }
+    return versions;
   }
 
   /** The versions in the requested order. Records are read only to sort by value. */

@@ -11,6 +11,7 @@ import { decodeLease } from "./lease-record.ts";
 import { ATTACHED_KEY_BYTES, BAR_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import type { PendingHash } from "./pending-hash.ts";
 import { RangeCounts } from "./range-counts.ts";
+import type { ReadAhead } from "./read-ahead.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
 import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
@@ -245,21 +246,21 @@ function requireChecksum(buffer: WriteBuffer): void {
 }
 
 /** Reads the record of a version in the index, through the record cache. */
-export function fetch({ buffer, records }: StoreState, version: Version): StoredKeyValue {
+export function fetch({ buffer, records }: StoreState, version: Version, readAhead?: ReadAhead): StoredKeyValue {
   const cached = records.get(version);
   if (cached !== undefined) return cached;
-  const kv = decodeKeyValue(unshared(recordOf(buffer, version)));
+  const kv = decodeKeyValue(unshared(recordOf(buffer, version, readAhead)));
   records.set(version, kv);
   return kv;
 }
 
 /** Like `fetch`, but bypasses the cache. Don't keep the record for long: it may keep a larger buffer alive. */
-export function fetchUncached({ buffer }: StoreState, version: Version): StoredKeyValue {
-  return decodeKeyValue(recordOf(buffer, version));
+export function fetchUncached({ buffer }: StoreState, version: Version, readAhead?: ReadAhead): StoredKeyValue {
+  return decodeKeyValue(recordOf(buffer, version, readAhead));
 }
 
-function recordOf(buffer: WriteBuffer, version: Version): Uint8Array {
-  const record = buffer.get("key", revisionKey(version));
+function recordOf(buffer: WriteBuffer, version: Version, readAhead: ReadAhead | undefined): Uint8Array {
+  const record = readAhead?.get(version) ?? buffer.get("key", revisionKey(version));
   assert(record !== undefined, "every revision in the index has its record");
   return record;
 }

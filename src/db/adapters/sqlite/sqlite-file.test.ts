@@ -22,7 +22,7 @@ function puts(count: number, valueBytes: number, first = 0) {
   });
 }
 
-test("a range preserves the order of rows, zero bytes, invalid UTF-8 and empty values", async () => {
+test("a range and a batch preserve the order of rows, zero bytes, invalid UTF-8 and empty values", async () => {
   const file = open(newPath());
   const values = ["", "00", "00ff00", "c328", "efbbbf", "fffe00", "00".repeat(5000)];
   const rows = Array.from({ length: 700 }, (_, at) => ({
@@ -34,6 +34,12 @@ test("a range preserves the order of rows, zero bytes, invalid UTF-8 and empty v
   assert.deepEqual(
     Array.from(file.range("key", {}), (row) => row.map(hex)),
     rows.map(({ key, value }) => [hex(key), hex(value)]),
+  );
+  const wanted = [7, 650, 6, 2, 2, 404, 1, 3].map((at) => rows[at] ?? assert.fail());
+  const batch = file.getBatch?.("key", [Buffer.from("missing"), ...wanted.map(({ key }) => key)]);
+  assert.deepEqual(
+    batch?.map((value) => value && hex(value)),
+    [undefined, ...wanted.map(({ value }) => (value.length > 4096 ? undefined : hex(value)))],
   );
   await file.close();
 });

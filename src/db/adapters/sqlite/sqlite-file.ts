@@ -74,6 +74,10 @@ export class SqliteFile implements StoreFile {
     return this.reader.get(table, key);
   }
 
+  getBatch(table: Table, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    return this.reader.getBatch(table, keys);
+  }
+
   /** Each chunk of rows is read from the newest visible state. */
   range(table: Table, bounds: Bounds): Iterable<Row> {
     return this.reader.range(table, bounds);

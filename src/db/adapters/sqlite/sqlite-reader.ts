@@ -10,7 +10,7 @@ const FIRST_CHUNK_ROWS = 32;
 const CHUNK_ROWS = 256;
 /** Larger values are read one at a time, which limits a chunk to 1 MiB. */
 const INLINE_BYTES_MAX = 4096;
-/** Every key is shorter than this, so one number can hold the lengths of both a key and a value. */
+/** Every key is shorter than this, so one number can hold a key's length together with another length or an offset. */
 const KEY_LENGTH_LIMIT = 128;
 const LOWEST_KEY = Uint8Array.of(0);
 const ABOVE_ALL_KEYS = new Uint8Array(KEY_LENGTH_LIMIT).fill(0xff);
@@ -22,13 +22,20 @@ type ChunkRow = Row | readonly [key: Uint8Array, value: undefined];
 type JoinedRows = readonly [keys: Uint8Array | null, values: Uint8Array | null, lengths: string];
 
 /**
- * `chunk` joins many rows into one result, because node:sqlite allocates a buffer for each blob that it returns. That
- * is three times as fast as reading row by row. SQLite does not promise that `group_concat` preserves the order and
- * zero bytes, so sqlite-file.test.ts checks both. Without `+ 0`, SQLite would compile the query again for each limit.
+ * `batch` and `chunk` join many rows into one result, because node:sqlite allocates a buffer for each blob that it
+ * returns. That is up to three times as fast as reading row by row. SQLite does not promise that `group_concat`
+ * preserves the order and zero bytes, so sqlite-file.test.ts checks both. Without `+ 0`, SQLite would compile `chunk`
+ * again for each limit.
  */
-function queriesFor(table: Table): Readonly<Record<"value" | "chunk", string>> {
+function queriesFor(table: Table): Readonly<Record<"value" | "batch" | "chunk", string>> {
   return {
     value: `SELECT CAST(v AS BLOB) FROM [${table}] WHERE k = ?`,
+    // The parameters are the positions of the keys, and the joined keys. A missing or large value has the length -1.
+    batch: `
+      SELECT CAST(group_concat(v, '') AS BLOB), json_group_array(ifnull(length(v), -1))
+      FROM json_each(?) AS wanted LEFT JOIN [${table}]
+        ON k = substr(?, 1 + wanted.value / ${KEY_LENGTH_LIMIT}, wanted.value % ${KEY_LENGTH_LIMIT})
+        AND length(v) <= ${INLINE_BYTES_MAX}`,
     chunk: `
       SELECT CAST(group_concat(k, '') AS BLOB),
              CAST(group_concat(inline, '') AS BLOB),
@@ -71,6 +78,25 @@ export class SqliteReader implements EngineReader {
     const row = this.query<[Uint8Array | null] | undefined>(QUERIES[table].value, key);
     if (row === undefined) return undefined;
     return row[0] ?? EMPTY;
+  }
+
+  /** Leaves out values above INLINE_BYTES_MAX. The others share their memory. */
+  getBatch(table: Table, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    const positions: number[] = [];
+    let keyOffset = 0;
+    for (const key of keys) {
+      positions.push(keyOffset * KEY_LENGTH_LIMIT + key.length);
+      keyOffset += key.length;
+    }
+    const parameters = [JSON.stringify(positions), Buffer.concat(keys)];
+    const [joined, lengths] = this.query<[Uint8Array | null, string]>(QUERIES[table].batch, ...parameters);
+    const values = joined ?? EMPTY;
+    let end = 0;
+    return JSON.parse(lengths).map((length: number) => {
+      if (length < 0) return undefined;
+      end += length;
+      return values.subarray(end - length, end);
+    });
   }
 
   /** The rows of a chunk share their memory. */

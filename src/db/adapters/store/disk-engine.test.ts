@@ -190,6 +190,23 @@ for (const newFormat of [SQLITE, LMDB])
       }
     });
 
+    test("a store's ranges are correct with stored, pending, buffered, cached and large records", async () => {
+      const random = new Prng(`${seed}/ranges`);
+      const engine = openEngine();
+      const stores = [new Store(engine), new Store(new MemoryEngine())];
+      for (let index = 1; index <= 1000; index++) {
+        const value = Buffer.alloc(random.pick([0, 10, 300, 5000]), index);
+        const request = { key: key(random.integer({ from: 0, to: 600 })), value };
+        for (const store of stores) store.apply({ type: "put", request });
+        if (index % 300 === 0) for (const store of stores) store.commit(index);
+        if (index === 600) await engine.flushed();
+      }
+      for (const options of [{ limit: 70 }, { sortOrder: "descend" }, { revision: 500 }] as const) {
+        const [actual, expected] = stores.map((store) => store.range({ key: key(0), rangeEnd: key(999), ...options }));
+        assert.deepEqual(actual, expected);
+      }
+    });
+
     test("a snapshot stream reproduces the store", async () => {
       const store = new Store(openEngine());
       for (let index = 1; index <= 3000; index++) {

@@ -7,7 +7,7 @@ import { makeDirectory, sizeOf, sync, syncNow } from "../directories.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { storageError } from "../storage-errors.ts";
 import { copyRows, requireSpaceForCopy, verifyCopy } from "./copy-rows.ts";
-import { DiskView, getFrom, rangeFrom } from "./disk-view.ts";
+import { batchFrom, DiskView, getFrom, rangeFrom } from "./disk-view.ts";
 import {
   type Generation,
   newestGeneration,
@@ -120,6 +120,10 @@ export class DiskEngine implements Engine {
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     return getFrom({ file: this.file, pending: this.pending }, table, key);
+  }
+
+  getBatch(table: Table, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    return batchFrom({ file: this.file, pending: this.pending }, table, keys);
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {

@@ -7,6 +7,7 @@ import {
   type Row,
   rowsWithin,
   type Table,
+  type Write,
 } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
 import type { PendingRows } from "./pending-rows.ts";
@@ -19,11 +20,29 @@ interface Source<Reader = EngineReader> {
 
 /** A row as of the newest commit. */
 export function getFrom({ file, pending }: Source, table: Table, key: Uint8Array): Uint8Array | undefined {
+  const write = newestWrite(pending, table, key);
+  return write === undefined ? file.get(table, key) : write.value;
+}
+
+/** Implements `EngineReader.getBatch`, as of the newest commit. */
+export function batchFrom(
+  { file, pending }: Source,
+  table: Table,
+  keys: readonly Uint8Array[],
+): readonly (Uint8Array | undefined)[] {
+  const stored = file.getBatch?.(table, keys) ?? [];
+  return keys.map((key, index) => {
+    const write = newestWrite(pending, table, key);
+    return write === undefined ? stored[index] : write.value;
+  });
+}
+
+function newestWrite(pending: readonly PendingRows[], table: Table, key: Uint8Array): Write | undefined {
   for (let at = pending.length - 1; at >= 0; at--) {
     const found = findWrite(pending[at]?.sorted(table) ?? [], key);
-    if (found !== undefined) return found.value;
+    if (found !== undefined) return found;
   }
-  return file.get(table, key);
+  return undefined;
 }
 
 /** Rows in the order of their keys, as of the newest commit. */

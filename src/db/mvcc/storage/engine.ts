@@ -39,6 +39,11 @@ export const DELETION_DISK_BYTES = 16 * 1024;
 
 export interface EngineReader {
   get(table: Table, key: Uint8Array): Uint8Array | undefined;
+  /**
+   * An optional, faster way to read several rows. It may leave out any row, such as a large one, so use `get` for each
+   * key whose result is undefined.
+   */
+  getBatch?(table: Table, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
   /** The rows within `bounds` in the order of their keys. Finish or abandon the iteration before the next commit. */
   range(table: Table, bounds: Bounds): Iterable<Row>;
 }

@@ -122,6 +122,14 @@ export class WriteBuffer implements EngineReader {
     return appended ?? this.engine.get(table, key);
   }
 
+  /**
+   * Reads existing rows of the "key" table, like `Engine.getBatch`. Those rows never change, so the buffered writes
+   * cannot contradict the result.
+   */
+  getCommittedRecords(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    return this.engine.getBatch?.("key", keys) ?? [];
+  }
+
   range(table: Table, bounds: Bounds): Iterable<Row> {
     const committed = this.engine.range(table, bounds);
     const appended = table === "key" ? this.appended.within(bounds) : undefined;

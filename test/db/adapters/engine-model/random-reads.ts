@@ -35,10 +35,22 @@ export class ReadChecker {
     });
   }
 
-  /** Checks a few gets, and a range that may be abandoned before its end. */
+  /** A batch may leave out any row, but the values that it returns must be right. */
+  private checkBatch(table: Table, keys: readonly Uint8Array[]): void {
+    const values = this.reader.getBatch?.(table, keys) ?? [];
+    for (const [index, key] of keys.entries()) {
+      const value = values[index];
+      if (value === undefined) continue;
+      const expected = this.model.range(table, { from: key, to: Uint8Array.of(...key, 0) });
+      assertSameRows(`${this.name}, batch from table ${table}`, { actual: [[key, value]], expected });
+    }
+  }
+
+  /** Checks a few gets, a batch, and a range that may be abandoned before its end. */
   checkRandomReads(random: Prng): void {
     const table = random.pick(TABLES);
     for (const key of this.chooseKeys(random, table, 5)) this.checkGet(table, key);
+    this.checkBatch(table, this.chooseKeys(random, table, 10));
     const scan = this.scan(random);
     scan.next();
     scan.return();
