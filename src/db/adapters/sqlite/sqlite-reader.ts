@@ -3,6 +3,7 @@ import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { type Bounds, compareBytes, type EngineReader, type Row, type Table } from "../../mvcc/index.ts";
 import type { EngineSizes } from "../store/store-file.ts";
 import { PAGE_BYTES } from "./schema.ts";
+import { Slicer } from "./slicer.ts";
 import { damageError, readError } from "./sqlite-errors.ts";
 
 /** Ranges are read in chunks. The first one is small, because many callers need only a few rows. */
@@ -15,9 +16,9 @@ const KEY_LENGTH_LIMIT = 128;
 const LOWEST_KEY = Uint8Array.of(0);
 const ABOVE_ALL_KEYS = new Uint8Array(KEY_LENGTH_LIMIT).fill(0xff);
 const EMPTY = new Uint8Array(0);
+/** Takes the place of a value above INLINE_BYTES_MAX in a chunk. It is recognized by its identity. */
+const NOT_INLINE = new Uint8Array(0);
 
-/** A row of a chunk. The value is undefined if it exceeds INLINE_BYTES_MAX. */
-type ChunkRow = Row | readonly [key: Uint8Array, value: undefined];
 /** The result of the `chunk` query. */
 type JoinedRows = readonly [keys: Uint8Array | null, values: Uint8Array | null, lengths: string];
 
@@ -90,13 +91,10 @@ export class SqliteReader implements EngineReader {
     }
     const parameters = [JSON.stringify(positions), Buffer.concat(keys)];
     const [joined, lengths] = this.query<[Uint8Array | null, string]>(QUERIES[table].batch, ...parameters);
-    const values = joined ?? EMPTY;
-    let end = 0;
-    return JSON.parse(lengths).map((length: number) => {
-      if (length < 0) return undefined;
-      end += length;
-      return values.subarray(end - length, end);
-    });
+    const values = new Slicer(joined);
+    const batch = JSON.parse(lengths).map((length: number) => (length < 0 ? undefined : values.take(length)));
+    this.requireConsumed(values);
+    return batch;
   }
 
   /** The rows of a chunk share their memory. */
@@ -104,8 +102,13 @@ export class SqliteReader implements EngineReader {
     let start = from.length === 0 ? LOWEST_KEY : from; // node:sqlite may bind an empty array as NULL
     for (let limit = FIRST_CHUNK_ROWS; ; limit = CHUNK_ROWS) {
       const rows = this.split(this.query<JoinedRows>(QUERIES[table].chunk, start, to, limit));
-      for (const [key, inlineValue] of rows) {
-        const value = inlineValue ?? this.get(table, key);
+      for (const row of rows) {
+        if (row[1] !== NOT_INLINE) {
+          yield row;
+          continue;
+        }
+        const [key] = row;
+        const value = this.get(table, key);
         if (value !== undefined) yield [key, value]; // a pending commit may have deleted the row meanwhile
       }
       const lastKey = rows[limit - 1]?.[0];
@@ -140,27 +143,22 @@ export class SqliteReader implements EngineReader {
     this.database.close();
   }
 
-  private split([joinedKeys, joinedValues, lengths]: JoinedRows): readonly ChunkRow[] {
-    const keys = joinedKeys ?? EMPTY;
-    const values = joinedValues ?? EMPTY;
-    const rows: ChunkRow[] = [];
-    let keyOffset = 0;
-    let valueOffset = 0;
+  private split([joinedKeys, joinedValues, lengths]: JoinedRows): readonly Row[] {
+    const keys = new Slicer(joinedKeys);
+    const values = new Slicer(joinedValues);
+    const rows: Row[] = [];
     for (const bothLengths of JSON.parse(lengths)) {
-      const keyLength = bothLengths % KEY_LENGTH_LIMIT;
+      const key = keys.take(bothLengths % KEY_LENGTH_LIMIT);
       const valueLength = Math.floor(bothLengths / KEY_LENGTH_LIMIT);
-      const key = keys.subarray(keyOffset, keyOffset + keyLength);
-      keyOffset += keyLength;
-      if (valueLength > INLINE_BYTES_MAX) {
-        rows.push([key, undefined]);
-      } else {
-        rows.push([key, values.subarray(valueOffset, valueOffset + valueLength)]);
-        valueOffset += valueLength;
-      }
+      rows.push([key, valueLength > INLINE_BYTES_MAX ? NOT_INLINE : values.take(valueLength)]);
     }
-    if (keyOffset !== keys.length || valueOffset !== values.length)
-      throw damageError(this.path, "a row has an invalid type or length");
+    this.requireConsumed(keys);
+    this.requireConsumed(values);
     return rows;
+  }
+
+  private requireConsumed({ isConsumed }: Slicer): void {
+    if (!isConsumed) throw damageError(this.path, "a row has an invalid type or length");
   }
 
   /** Runs a statement, and returns the columns of its first row, or undefined if there is no row. */
