@@ -2,6 +2,7 @@
 import { dirname } from "node:path";
 import { StorageError } from "../../wal/index.ts";
 import { freeBytes, sizeOf } from "../directories.ts";
+import { isOutOfSpace } from "../out-of-space.ts";
 import type { FileBuilder, FileFormat, StoreFile } from "../store/store-file.ts";
 import { BEGIN_BUILD, connectReadOnly, connectWritable, createEmptyFile, USE_WAL } from "./connections.ts";
 import { openError, readError } from "./sqlite-errors.ts";
@@ -71,11 +72,20 @@ function build(path: string): FileBuilder {
 /** Checkpoints the WAL, which frees its space. If the checkpoint would not fit, it only makes the WAL durable. */
 function recover(path: string): void {
   if (walBytes(path) === 0) return;
+  const mayFit = checkpointBytesOf(path) <= freeBytes(dirname(path));
+  const hasCheckpointed = mayFit && tryCheckpoint(path);
+  if (!hasCheckpointed) rewriteWal(path);
+}
+
+/** Returns false if the checkpoint runs out of space, for example because the file system needs some for metadata. */
+function tryCheckpoint(path: string): boolean {
   try {
-    if (checkpointBytesOf(path) <= freeBytes(dirname(path))) connectWritable(path).close();
-    else rewriteWal(path);
-  } catch (error) {
-    throw openError(path, error);
+    connectWritable(path).close();
+    return true;
+  } catch (cause) {
+    const error = openError(path, cause);
+    if (isOutOfSpace(error)) return false;
+    throw error;
   }
 }
 
