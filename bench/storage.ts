@@ -3,8 +3,8 @@
 //
 //   node bench/storage.ts --release DIR [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD]
 //
-// DIR is a checkout of the release. Run `npm run setup` and `npm run build` in both checkouts first. If the release uses
-// lmdb, the last line reports the conversion of its store.
+// DIR is a checkout of the release. Run `npm run setup` and `npm run build` in both checkouts first. If the release
+// uses lmdb, the last line reports the conversion of its store.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import path from "node:path";

@@ -1,4 +1,5 @@
-// An embedded member is killed on a volume that it has filled. test/server/storage/full-volume.e2e.test.ts has more cases.
+// An embedded member is killed on a volume that it has filled. test/server/storage/full-volume.e2e.test.ts has more
+// cases.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PrivateVolume, withoutVolumes as skip } from "../support/private-volume.ts";

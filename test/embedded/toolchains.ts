@@ -1,4 +1,5 @@
-// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Node 24.0, Bun and Deno. See installed.ts.
+// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Node 24.0, Bun and Deno. See
+// installed.ts.
 import assert from "node:assert/strict";
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -70,7 +70,8 @@ export class PrivateVolume implements AsyncDisposable {
 
   /**
    * Makes the device fail writes to unused blocks until the result is disposed, like an exhausted thin-provisioned
-   * disk. A file can still grow in the page cache, but its sync fails, and Linux then marks the unwritten pages as clean.
+   * disk. A file can still grow in the page cache, but its sync fails, and Linux then marks the unwritten pages as
+   * clean.
    */
   failNewBlocks(): Disposable {
     this.#run(`

@@ -251,8 +251,8 @@ export class ReplicatedMember implements Member {
   }
 
   /**
-   * Converts the store to SQLite (see EngineMaintenance.convert). The conversion delays commits, which does not count as
-   * a hung disk unless `stalled` resolves.
+   * Converts the store to SQLite (see EngineMaintenance.convert). The conversion delays commits, which does not count
+   * as a hung disk unless `stalled` resolves.
    */
   async convertStore(limits: ConversionLimits, stalled: Promise<void>): Promise<void> {
     assert(this.engines.convert !== undefined, "only a store on disk is converted");

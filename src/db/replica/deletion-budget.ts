@@ -1,9 +1,9 @@
 // Limits the deletions of a compaction to what fits on the disk.
 //
 // A compaction deletes rows from all over the store's file, and every changed page is first written to free space, so
-// 5,000 deletions can need 80 MiB. That space normally becomes free again when the commit is flushed, but an open backup
-// keeps it in use. Each measurement of the disk therefore permits only a limited number of deletions. If the space does
-// not come back, the compaction pauses until the backup ends.
+// 5,000 deletions can need 80 MiB. That space normally becomes free again when the commit is flushed, but an open
+// backup keeps it in use. Each measurement of the disk therefore permits only a limited number of deletions. If the
+// space does not come back, the compaction pauses until the backup ends.
 import { DELETION_DISK_BYTES } from "../mvcc/index.ts";
 
 /** The free space that a compaction never uses. */

@@ -80,7 +80,9 @@ export class Maintenance {
     this.dueListener = listener;
   }
 
-  /** Reports the free disk space. After the first report, scans need regular reports to continue. See DeletionBudget. */
+  /**
+   * Reports the free disk space. After the first report, scans need regular reports to continue. See DeletionBudget.
+   */
   setFreeBytes(freeBytes: number): void {
     const wasExhausted = this.deletionBudget.isExhausted;
     this.deletionBudget.renew(freeBytes, this.watchable.store.unflushedCommits);

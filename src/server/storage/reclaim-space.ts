@@ -51,7 +51,8 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
 async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
   for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
-  // After a failed sync, the store can show a commit that is not on the disk. Trimming the log up to it would lose data.
+  // After a failed sync, the store can show a commit that is not on the disk. Trimming the log up to it would lose
+  // data.
   engines.recover();
   const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.

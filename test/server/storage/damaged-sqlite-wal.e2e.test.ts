@@ -1,4 +1,5 @@
-// SQLite silently discards the commits in a damaged WAL. A member must replay them from its Raft log, or report the loss.
+// SQLite silently discards the commits in a damaged WAL. A member must replay them from its Raft log, or report the
+// loss.
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -18,8 +18,8 @@ export const LMDB: FileFormat = {
 };
 
 /**
- * Builds a copy with ordinary transactions. lmdb-js's own compacting copy (`backup`) writes a wrong free list about once
- * in fifteen times. The next write to that copy fails, or crashes the process (lmdb-js issue 198).
+ * Builds a copy with ordinary transactions. lmdb-js's own compacting copy (`backup`) writes a wrong free list about
+ * once in fifteen times. The next write to that copy fails, or crashes the process (lmdb-js issue 198).
  */
 function build(path: string): FileBuilder {
   const failure = Promise.withResolvers<never>();

@@ -85,7 +85,9 @@ function createDatabase(path: string): void {
   renameSync(temporary, path);
 }
 
-/** Detects the truncated files that SQLite accepts: it initializes an empty file, and pads a partial page with zeros. */
+/**
+ * Detects the truncated files that SQLite accepts: it initializes an empty file, and pads a partial page with zeros.
+ */
 function requireWholePages(path: string): void {
   const bytes = sizeOf(path);
   // A checkpoint that ran out of space can leave a partial page, but the WAL still has that page.

@@ -20,7 +20,9 @@ const REMOVED = ".removed";
 export class EngineDirectory implements Engines {
   private readonly directory: string;
   private readonly identity: Identity;
-  /** The format version. While it is below SQLITE_VERSION, new engines use lmdb, so that earlier releases can read them. */
+  /**
+   * The format version. While it is below SQLITE_VERSION, new engines use lmdb, so that earlier releases can read them.
+   */
   private version: number;
   private readonly options: DiskEngineOptions;
   private readonly openEngines = new Map<string, DiskEngine>();
@@ -101,8 +103,8 @@ export class EngineDirectory implements Engines {
   }
 
   /**
-   * Converts all open engines to SQLite. See `DiskEngine.convert`. A crash after any of the three steps is safe, because
-   * the newest file of an engine determines its format:
+   * Converts all open engines to SQLite. See `DiskEngine.convert`. A crash after any of the three steps is safe,
+   * because the newest file of an engine determines its format:
    *
    * 1. Write the copy under a temporary name, sync it, and compare it with the original.
    * 2. Raise the format version. From now on, earlier releases reject the directory.
@@ -120,8 +122,8 @@ export class EngineDirectory implements Engines {
   }
 
   /**
-   * Deletes unfinished copies, and recovers the files on a disk that may be full (see `FileFormat.recover`). This writes
-   * even with `isReadOnly`. No engine may be open. Throws CorruptionError or StorageError.
+   * Deletes unfinished copies, and recovers the files on a disk that may be full (see `FileFormat.recover`). This
+   * writes even with `isReadOnly`. No engine may be open. Throws CorruptionError or StorageError.
    */
   recover(): void {
     assert(this.openEngines.size === 0, "only closed files are recovered");

@@ -46,7 +46,9 @@ export interface FileBuilder {
 }
 
 export interface FileOptions {
-  /** Called if a transaction cannot be written or synced. The state on disk is then unknown, so the process must stop. */
+  /**
+   * Called if a transaction cannot be written or synced. The state on disk is then unknown, so the process must stop.
+   */
   readonly onFailure: (error: StorageError) => void;
   readonly isReadOnly?: boolean;
 }

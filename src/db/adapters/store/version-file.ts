@@ -8,7 +8,9 @@ import { CorruptionError, type Identity, IncompatibleError } from "../../wal/ind
 import { replaceFile, syncNow } from "../directories.ts";
 
 const VERSION_FILE = "version";
-/** Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is upgraded to 2 when it is opened. */
+/**
+ * Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is upgraded to 2 when it is opened.
+ */
 const LMDB_VERSION = 2;
 /**
  * The directory may contain SQLite files. Earlier releases must reject it: they would delete those files, because they
@@ -48,7 +50,9 @@ export function allowSqlite(directory: string, identity: Identity): Promise<void
   return replaceFile(path.join(directory, VERSION_FILE), versionText(identity, SQLITE_VERSION));
 }
 
-/** Checks the version file of `directory`, which must exist, and returns the format version. Throws like claimDirectory. */
+/**
+ * Checks the version file of `directory`, which must exist, and returns the format version. Throws like claimDirectory.
+ */
 export function requireOwner(directory: string, identity: Identity): number {
   const file = path.join(directory, VERSION_FILE);
   return checkContent(file, readFileSync(file, "utf8"), identity);
