@@ -100,6 +100,17 @@ const withoutCollectionModels: Plugin = {
   },
 };
 
+/** No scenario takes a backup, so the playground's members don't need to write etcd's file format. */
+const withoutBackups: Plugin = {
+  name: "without-backups",
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]src[\\/]db[\\/]mvcc[\\/]bolt[\\/]writer\.ts$/ }, () => ({
+      contents: `function absent() { throw new Error("this page was built without backups"); }
+        export { absent as boltPages, absent as writeBolt };`,
+    }));
+  },
+};
+
 const PLAYGROUND_WORKER = path.join(web, "playground", "worker.ts");
 
 /**
@@ -116,7 +127,8 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "script" }, (file) => textOf("script", file));
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
-      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutUnusedReexports] : [];
+      const plugins =
+        file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutBackups, withoutUnusedReexports] : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],
