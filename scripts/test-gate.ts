@@ -10,7 +10,7 @@ export const OUTSIDE_GATE = [
   "test/course/{steps/maelstrom,steps/command,planted/diagnosis,explain/planted-mistakes,replicas}.e2e.test.ts",
   "test/testing/{programs,examples}.sim.test.ts",
   // Installations, container images and the manual's procedures.
-  "test/{package,installation}.e2e.test.ts",
+  "test/{package,installation,db/adapters/load-lmdb}.e2e.test.ts",
   "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
   "test/docs/{manual,troubleshooting,example-go,example-service}.e2e.test.ts",
   "test/course/example-replica.e2e.test.ts",
