@@ -8,11 +8,19 @@
 // scan starts; otherwise frequent compactions would never free the keys that sort last. If compactions at 8 and 9
 // arrive during the scan for 6, that scan records 6 as finished, and a single further scan compacts at 9. New readers
 // are never below the revision of a scan, so overlapping reads cannot block it forever.
+//
+// A scan collects obsolete records in a large batch, and then deletes the batch in file order (deletion-queue.ts).
 import { assert } from "../../base/index.ts";
 import type { Dropped } from "./key-history.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey } from "./revision.ts";
 import { newScan, type StoreState, writeNumber } from "./store-state.ts";
+
+/**
+ * The most chunks in a batch. Each batch may rewrite most pages of the file, so batches are large: with chunks of 1,000
+ * records, up to 96 MB of memory move from the index to the batch. A nearly full store cannot wait that long for space.
+ */
+const BATCH_CHUNKS = { normal: 4000, nearlyFull: 64 };
 
 /**
  * Schedules a compaction: reads below `revision` are rejected from now on. `continueCompaction` deletes the records.
@@ -50,29 +58,37 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
  * their number to `counts`. Does nothing while an open read needs those records. Returns true when all scheduled
  * compactions are finished. The deletions do not affect the results of reads and hashes.
  */
-export function continueCompaction(state: StoreState, chunkSize: number, counts = { compacted: 0 }): boolean {
-  if (state.compaction === undefined) return true;
+export function continueCompaction(
+  state: StoreState,
+  chunkSize: number,
+  { counts = { compacted: 0 }, isNearlyFull = false } = {},
+): boolean {
+  const scan = state.compaction;
+  if (scan === undefined) return true;
   if (isCompactionHeld(state)) return false;
-  // `from` is the next key to visit, or undefined after the last key. `dropped` holds the revisions that have left the
-  // index, but whose records are not deleted yet.
-  let { revision, from, dropped } = state.compaction;
   // A scan that has visited no key yet can skip ahead to the newest compaction revision.
-  const isStarting = from === ""; // no key is empty, so only a new scan has this value
-  if (isStarting && !hasReaderBelow(state, state.compactRevision)) revision = state.compactRevision;
-  if (dropped.length === 0 && from !== undefined) {
-    const chunk = state.index.compact(revision, { from, chunkSize });
-    from = chunk.next;
-    // The loop below takes chunks from the end, so reversing deletes a key's oldest records first. If a tombstone were
-    // deleted before its puts, a store that is reopened or sent to a follower in between would resurrect the key.
-    dropped = chunk.dropped.reverse();
+  const isStarting = scan.from === ""; // no key is empty, so only a new scan has this value
+  if (isStarting && !hasReaderBelow(state, state.compactRevision)) scan.revision = state.compactRevision;
+  const { revision, from, batch } = scan;
+
+  if (!scan.isDeleting && from !== undefined) {
+    const { dropped, next } = state.index.compact(revision, { from, chunkSize });
+    batch.add(dropped);
+    scan.from = next;
+    scan.batchChunks++;
+    const chunksMax = isNearlyFull ? BATCH_CHUNKS.nearlyFull : BATCH_CHUNKS.normal;
+    scan.isDeleting = next === undefined || scan.batchChunks >= chunksMax;
+    if (!scan.isDeleting) return false;
   }
-  // A single key may have dropped a million revisions, so the deletions are limited separately.
-  for (const record of dropped.splice(-chunkSize)) {
+
+  for (const record of batch.take(chunkSize)) {
     deleteRecord(state, record);
     counts.compacted++;
   }
-  if (from === undefined && dropped.length === 0) finishScan(state, revision);
-  else state.compaction = { revision, from, dropped };
+  if (batch.size > 0) return false;
+  scan.isDeleting = false;
+  scan.batchChunks = 0;
+  if (scan.from === undefined) finishScan(state, revision);
   return state.compaction === undefined;
 }
 

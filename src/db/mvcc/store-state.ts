@@ -3,8 +3,9 @@
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
 import { isBar } from "./barred-ids.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
+import { DeletionQueue } from "./deletion-queue.ts";
 import { IndexLoader } from "./index-loader.ts";
-import type { Dropped, Version } from "./key-history.ts";
+import type { Version } from "./key-history.ts";
 import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { decodeLease } from "./lease-record.ts";
@@ -43,16 +44,20 @@ export interface StoreState {
 
 /** One pass of compaction over all keys; see compaction.ts. */
 interface CompactionScan {
-  readonly revision: number;
+  revision: number;
   /** The key to continue from; undefined after the last key. */
-  readonly from: KeyText | undefined;
-  /** Revisions that have left the index, but whose records aren't deleted yet. */
-  readonly dropped: Dropped[];
+  from: KeyText | undefined;
+  /** The current batch: revisions that have left the index, but whose records aren't deleted yet. */
+  readonly batch: DeletionQueue;
+  /** The number of chunks of keys that were visited for this batch. */
+  batchChunks: number;
+  /** Whether the batch is complete, and is being deleted. */
+  isDeleting: boolean;
 }
 
 /** Returns a scan that has visited no key yet. */
 export function newScan(revision: number): CompactionScan {
-  return { revision, from: "", dropped: [] };
+  return { revision, from: "", batch: new DeletionQueue(), batchChunks: 0, isDeleting: false };
 }
 
 /** The names of the numbers that the store keeps in the "meta" table. */

@@ -452,9 +452,15 @@ export class Store {
   /**
    * Performs the next chunk of the compaction: visits at most `chunkSize` keys and deletes at most as many records.
    * Returns true when the compaction is finished. The deletions do not affect the results of reads and hashes.
+   * With `isNearlyFull`, space is freed earlier, at the cost of more disk writes.
    */
-  continueCompaction(chunkSize: number): boolean {
-    return continueCompaction(this.state, chunkSize, this.operations);
+  continueCompaction(chunkSize: number, { isNearlyFull = false } = {}): boolean {
+    return continueCompaction(this.state, chunkSize, { counts: this.operations, isNearlyFull });
+  }
+
+  /** The number of obsolete records that the compaction has found, but not deleted yet. */
+  get queuedDeletions(): number {
+    return this.state.compaction?.batch.size ?? 0;
   }
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */

@@ -28,6 +28,10 @@ const COMMIT_SHARE = 1 / 8;
 const LONG_COMMAND_ROWS = 20_000;
 /** While more commits than this wait for the disk, a command writes no rows ahead. */
 const COMMITS_WAITING_MAX = 8;
+/** A chunk of a scan is exempt from the ScanBudget if it finds or deletes at least this share of its size. */
+const PRODUCTIVE_SHARE = 1 / 10;
+/** The most scan work that a put causes: finding and deleting its record, and then its tombstone. */
+const SCAN_STEPS_PER_PUT = 4;
 
 type MaintenanceLimits = Pick<
   ReplicaLimits,
@@ -46,19 +50,29 @@ export class Maintenance {
   private areWatchersBehind = false;
   private readonly scanBudget: ScanBudget;
   private readonly isShortOfSpace: () => boolean;
+  private readonly isNearlyFull: () => boolean;
   /** Scans ignore the budget until the compaction at this revision has finished. */
   private expeditedRevision = -1;
-  /** Whether the last `work` included a chunk of a scan that the budget has yet to be charged for. */
-  private hasScanned = false;
+  /** Whether the last `work` included a chunk of a scan that found little to delete. */
+  private mustChargeBudget = false;
   /** Whether a compaction scan has finished since the last commit. */
   private hasUncommittedScan = false;
   private readonly deletionBudget = new DeletionBudget();
+  /** The value of the store's put counter up to which the running scan has done its share of work. */
+  private matchedPuts = 0;
   private dueListener: () => void = () => undefined;
 
-  /** While `isShortOfSpace` returns true, compaction scans run at full speed. */
-  constructor(watchable: WatchableStore, limits: MaintenanceLimits, now: number, isShortOfSpace = () => false) {
+  /** Compaction scans run at full speed while `isShortOfSpace`, and also free space earlier while `isNearlyFull`. */
+  constructor(
+    watchable: WatchableStore,
+    limits: MaintenanceLimits,
+    now: number,
+    isShortOfSpace = () => false,
+    isNearlyFull = () => false,
+  ) {
     this.scanBudget = new ScanBudget(now);
     this.isShortOfSpace = isShortOfSpace;
+    this.isNearlyFull = isNearlyFull;
     this.watchable = watchable;
     this.limits = limits;
     this.lastCommitAt = now;
@@ -95,7 +109,22 @@ export class Maintenance {
 
   private get isScanDue(): boolean {
     if (this.watchable.store.compaction !== "running" || this.deletionBudget.isExhausted) return false;
-    return !this.scanBudget.isExhausted || this.isExpedited || this.isShortOfSpace();
+    return !this.scanBudget.isExhausted || this.isCompactionUrgent;
+  }
+
+  /** Whether space is short, or a caller is waiting for the compaction. */
+  get isCompactionUrgent(): boolean {
+    return this.isExpedited || this.isShortOfSpace();
+  }
+
+  /**
+   * Returns whether the next entry must wait for another chunk of the scan. Call it before each entry. A turn runs only
+   * one chunk, but can apply thousands of batched puts, so without this backpressure the scan would fall behind.
+   */
+  holdsEntries(): boolean {
+    const { puts } = this.watchable.store.operations;
+    if (!this.isScanDue) this.matchedPuts = puts;
+    return puts - this.matchedPuts > this.limits.compactedRecords;
   }
 
   private get isExpedited(): boolean {
@@ -109,8 +138,8 @@ export class Maintenance {
 
   /** Reports the duration of the last `work`, in ms. */
   worked(ms: number): void {
-    if (this.hasScanned) this.scanBudget.spend(ms);
-    this.hasScanned = false;
+    if (this.mustChargeBudget) this.scanBudget.spend(ms);
+    this.mustChargeBudget = false;
   }
 
   private get mustCommit(): boolean {
@@ -185,9 +214,14 @@ export class Maintenance {
     const finishedBefore = store.finishedCompactRevision;
     const wasExpedited = this.isExpedited;
     const deletedBefore = store.operations.compacted;
-    store.continueCompaction(Math.min(this.limits.compactedRecords, this.deletionBudget.remaining));
-    this.deletionBudget.spend(store.operations.compacted - deletedBefore);
-    this.hasScanned = true;
+    const queuedBefore = store.queuedDeletions;
+    const chunkSize = Math.min(this.limits.compactedRecords, this.deletionBudget.remaining);
+    store.continueCompaction(chunkSize, { isNearlyFull: this.isNearlyFull() });
+    const deleted = store.operations.compacted - deletedBefore;
+    const queued = store.queuedDeletions - queuedBefore;
+    this.deletionBudget.spend(deleted);
+    this.matchedPuts = Math.min(store.operations.puts, this.matchedPuts + chunkSize / SCAN_STEPS_PER_PUT);
+    this.mustChargeBudget = Math.max(deleted, queued) < PRODUCTIVE_SHARE * chunkSize;
     if (store.finishedCompactRevision === finishedBefore) return false;
     this.hasUncommittedScan = true;
     if (wasExpedited) this.commitSoon();

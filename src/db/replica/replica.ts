@@ -136,16 +136,18 @@ export class Replica {
       commitOwnStore: () => this.maintenance.commitSoon(),
     });
     this.pipeline = new ReadyPipeline(wal, node);
-    this.maintenance = new Maintenance(watchable, limits, now, () => this.writes.quota.isShortOfSpace(this.freeBytes));
+    const { quota } = this.writes;
+    const isShortOfSpace = (): boolean => quota.isShortOfSpace(this.freeBytes);
+    const maintenance = new Maintenance(watchable, limits, now, isShortOfSpace, () => quota.isNearlyFull);
+    this.maintenance = maintenance;
     this.background = new Background(wal, this.snapshots.compactor, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());
     this.applier = applier;
-    const { quota } = this.writes;
     this.machine = {
       install: (snapshot) => this.install(snapshot),
       apply: (entry) => applier.apply(entry),
       get isBusy() {
-        return applier.isBusy || quota.awaitsCompaction;
+        return applier.isBusy || quota.awaitsCompaction || maintenance.holdsEntries();
       },
     };
   }
@@ -416,6 +418,11 @@ export class Replica {
   /** Finishes the compactions applied so far at full speed, because a caller is waiting for them. */
   expediteCompaction(): void {
     this.maintenance.expediteCompaction();
+  }
+
+  /** Whether space is short, or a caller is waiting for the compaction. */
+  get isCompactionUrgent(): boolean {
+    return this.maintenance.isCompactionUrgent;
   }
 
   /** Runs the applier's next step, unless this turn is needed to free memory. */

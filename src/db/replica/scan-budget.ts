@@ -1,5 +1,6 @@
 // A token bucket that limits the share of the main thread that background compaction scans use. Every scan visits all
-// keys, so without a limit, frequent compactions of a large store would keep a core busy.
+// keys, so without a limit, frequent compactions of a large store would keep a core busy. Only chunks that find little to
+// delete are charged, because the deletions must keep up with the writes.
 
 const TIME_SHARE = 0.1;
 /** Unused time accumulates up to this limit, so that the scan of a small store never pauses. */

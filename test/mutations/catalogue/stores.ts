@@ -133,6 +133,15 @@ export const storeBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
+      name: "tombstone-deleted-first",
+      does: "compaction deletes a tombstone before the puts of its key, so a crash in between resurrects the key",
+      kind: "S",
+      ceiling: 500,
+    },
+    ["db/mvcc/deletion-queue.ts", "return one.main - other.main ||", "return other.main - one.main ||"],
+  ),
+  memberBug(
+    {
       name: "versions-counted-from-restart",
       number: 221,
       does: "after a restart the versions of a key whose beginning was compacted are counted from 1",

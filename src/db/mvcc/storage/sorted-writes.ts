@@ -4,6 +4,9 @@ import type { Bounds, Row, Write } from "./engine.ts";
 
 /** The write to this key, if there is one. */
 export function findWrite(writes: readonly Write[], key: Uint8Array): Write | undefined {
+  // A read searches every pending commit. During a compaction, most of them end before its key.
+  const last = writes.at(-1);
+  if (last === undefined || compareBytes(last.key, key) < 0) return undefined;
   const found = writes[lowerBound(writes, key)];
   return found !== undefined && compareBytes(found.key, key) === 0 ? found : undefined;
 }

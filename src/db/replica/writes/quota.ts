@@ -86,6 +86,11 @@ export class Quota {
     return !this.hasRoom(0, 1 / 2) || freeBytes < this.context.watchable.store.sizeBytes;
   }
 
+  /** Whether less than a tenth of a limit is left, so that writes will soon have to wait for a compaction. */
+  get isNearlyFull(): boolean {
+    return !this.hasRoom(0, 1 / 10);
+  }
+
   /**
    * Whether automatic compaction (`compactsUnderPressure`) may still free space, because a compaction is running or
    * could be started. None can be started during a CORRUPT alarm.
