@@ -3,6 +3,7 @@
 
 import { systemClock } from "../db/adapters/index.ts";
 import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";
+import { RESERVE_MIB } from "../db/mvcc/index.ts";
 import { openClientSide } from "./client-api.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
@@ -10,9 +11,8 @@ import { dataLayout, lockData, readIdentity } from "./identity/index.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import { awaitFreeSpace } from "./storage/await-room.ts";
+import { awaitFreeSpace } from "./storage/await-free-space.ts";
 import { readLog, readNotes, readStores } from "./storage/read-only-files.ts";
-import { ROOM_MIB } from "./storage/room.ts";
 
 /** Like startServer, but it changes no file, and opens no peer port. */
 export async function startReadOnlyServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
@@ -46,7 +46,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     );
     log.error(
       { dataDir: config.dataDir, revision: running.member.watchable.store.revision },
-      `the disk is full: this member only serves reads. It resumes when ${ROOM_MIB} MiB are free`,
+      `the disk is full: this member only serves reads. It resumes when ${RESERVE_MIB} MiB are free`,
     );
     events.started(idText(identity.memberId), api.ports);
     notifyServiceManager(process.env, log);

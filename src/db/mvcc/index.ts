@@ -38,6 +38,7 @@ export { RESTORED_REVISION_MAX } from "./revision.ts";
 export { findingDamage } from "./row-damage.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
+export { RESERVE_MIB } from "./storage/disk-reserve.ts";
 export {
   type Bounds,
   COMMIT_BYTES,

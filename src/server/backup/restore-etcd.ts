@@ -7,6 +7,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { CLOCK_NOTE, deriveClusterId, idText } from "../../db/member/index.ts";
+import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import {
@@ -22,7 +23,6 @@ import type { AskPeers } from "../peers/index.ts";
 import { askOthers } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
 import { startError } from "../storage/errors.ts";
-import { ROOM_MIB } from "../storage/room.ts";
 import {
   EtcdMember,
   etcdDirectoriesOf,
@@ -77,7 +77,7 @@ async function copyStore(
   removeRemains(layout);
   try {
     // etcd is locked out afterwards, so the member must also have enough space to run.
-    const logBytes = ROOM_MIB * 1024 * 1024;
+    const logBytes = RESERVE_MIB * 1024 * 1024;
     const { revision, keys } = await fillDirectory(layout, { identity, backup: etcd.backup, options: {}, logBytes });
     blockEtcd(layout);
     etcd.requireUnchanged();

@@ -5,6 +5,7 @@ import { type Clock, isSystemError } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
 import { type EventLog, idText } from "../../db/member/index.ts";
+import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
   asideDirectory,
@@ -23,7 +24,6 @@ import {
   oldCopies,
   REPAIRS_PER_DAY_MAX,
 } from "../identity/index.ts";
-import { ROOM_MIB } from "../storage/room.ts";
 import type { Wait } from "./wait-reporter.ts";
 
 const MIB = 1024 * 1024;
@@ -167,7 +167,7 @@ export class Replacement {
     const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
     const logBytes = await files.sizeOf(wal);
     const storeBytes = await files.sizeOf(store);
-    const reserveBytes = ROOM_MIB * MIB;
+    const reserveBytes = RESERVE_MIB * MIB;
     // Without --wal-dir, the new log needs space on this disk. With it, the old log is copied to this disk instead.
     const logAndReserveBytes = walDir === undefined ? Math.max(logBytes, reserveBytes) : logBytes + reserveBytes;
     let neededBytes = storeBytes + logAndReserveBytes;

@@ -6,14 +6,13 @@ import path from "node:path";
 import { finish, isSystemError, messageOf } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
-import { COMMIT_BYTES } from "../../db/mvcc/index.ts";
+import { COMMIT_BYTES, RESERVE_MIB } from "../../db/mvcc/index.ts";
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
 import { CorruptionError, IncompatibleError, StorageError, Wal, type Work } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { type DataLayout, lockData, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { readStores } from "./read-only-files.ts";
-import { ROOM_MIB } from "./room.ts";
 
 const MIB = 1024 * 1024;
 /** The free space that a full-size log segment needs. */
@@ -23,12 +22,12 @@ const TIGHT_SEGMENT_BYTES = 64 * 1024;
 const STORED_FACTOR = 1.5;
 
 /**
- * Reclaims disk space if less than ROOM_MIB is free. Returns false if the store still has no space for the unapplied
+ * Reclaims disk space if less than RESERVE_MIB is free. Returns false if the store still has no space for the unapplied
  * log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error for the
  * startup to report.
  */
 export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
-  if (!existsSync(layout.store) || freeBytes(layout.store) >= ROOM_MIB * MIB) return true;
+  if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_MIB * MIB) return true;
   const bytesBefore = freeBytes(layout.store);
   await using resources = new AsyncDisposableStack();
   try {

@@ -7,13 +7,13 @@ import { promisify } from "node:util";
 import { type Clock, isSystemError } from "../../base/index.ts";
 import { freeBytes } from "../../db/adapters/index.ts";
 import { sleep } from "../../db/member/index.ts";
-import { ROOM_MIB } from "./room.ts";
+import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 
 const MIB = 1024 * 1024;
 const POLL_MS = 1000;
 const PROBE_MS = 5000;
 
-/** Resolves with true when every directory has ROOM_MIB free, and with false when `signal` aborts. */
+/** Resolves with true when every directory has RESERVE_MIB free, and with false when `signal` aborts. */
 export async function awaitFreeSpace(
   directories: readonly string[],
   clock: Clock,
@@ -32,7 +32,7 @@ export async function awaitFreeSpace(
 
 function reportsFreeSpace(directory: string): boolean {
   try {
-    return freeBytes(directory) >= ROOM_MIB * MIB;
+    return freeBytes(directory) >= RESERVE_MIB * MIB;
   } catch (error) {
     if (isSystemError(error)) return false;
     throw error;
@@ -53,6 +53,6 @@ async function acceptWrites(directories: readonly string[]): Promise<boolean> {
 async function writeProbe(file: string): Promise<void> {
   await using probe = await open(file, "w", 0o600);
   await rm(file);
-  await writeFile(probe, new Array<Uint8Array>(ROOM_MIB).fill(new Uint8Array(MIB)));
+  await writeFile(probe, new Array<Uint8Array>(RESERVE_MIB).fill(new Uint8Array(MIB)));
   await promisify(fsync)(probe.fd); // Yarn's file handles have no `sync`
 }
