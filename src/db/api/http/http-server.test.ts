@@ -10,7 +10,15 @@ import { createHttpServer } from "./http-server.ts";
  * Gives the server its sockets; resolves with what a client that sends `bytes` receives until its connection is closed.
  */
 async function answerTo(server: http.Server, bytes: string): Promise<string> {
-  const listener = net.createServer((socket) => server.emit("connection", socket)).listen(0, "127.0.0.1");
+  // Wait for the request, because a timeout that closes a socket with unread bytes would reset the connection.
+  const listener = net.createServer((socket) => {
+    socket.once("data", (request) => {
+      socket.pause().unshift(request);
+      server.emit("connection", socket);
+      socket.resume();
+    });
+  });
+  listener.listen(0, "127.0.0.1").unref();
   await once(listener, "listening");
   const address = listener.address();
   assert.ok(typeof address === "object" && address !== null);
