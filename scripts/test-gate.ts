@@ -26,7 +26,7 @@ export const OUTSIDE_GATE = [
   "test/db/replica/{long-commands,memory}.sim.test.ts",
   "test/embedded/{full-volume,hosts,restore-time,unattended}.e2e.test.ts",
   "test/server/{cluster/{apart,slow-link},process/memory-limits}.e2e.test.ts",
-  "test/server/storage/{damaged-sqlite-wal,full-volume,large-store,sqlite-shell}.e2e.test.ts",
+  "test/server/storage/{compressed-volume,damaged-sqlite-wal,full-volume,large-store,sqlite-shell}.e2e.test.ts",
 ];
 
 /** Whether the gate runs a test file, given by its path relative to the repository's root. */

@@ -4,7 +4,7 @@ import { fsync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
-import { requireFreeBytes } from "../platform/files/index.ts";
+import { noSpaceError, type SpaceShortage, usableBytes } from "../platform/files/index.ts";
 import { RpcError } from "../protocol/etcd/index.ts";
 
 /** The size of the SHA-256 hash at the end of a snapshot, which covers all preceding bytes. */
@@ -23,6 +23,9 @@ export class SnapshotFile {
   readonly #names: Names;
   readonly #handle: FileHandle;
   #bytes = 0;
+  /** Set if the snapshot fits only if the file system compresses it. */
+  #shortage: SpaceShortage | undefined;
+  #syncedBytes = 0;
 
   private constructor(names: Names, handle: FileHandle) {
     this.#names = names;
@@ -39,13 +42,18 @@ export class SnapshotFile {
   }
 
   /**
-   * Throws ENOSPC if the snapshot would not fit on the disk. Call it before writing. `contentBytes` excludes the hash.
+   * Announces the size of the snapshot without its hash. Call it before writing. A snapshot that exceeds the free space
+   * may still fit on a compressing file system, so it is written anyway, but may use only half of that space.
    */
-  requireSpace(contentBytes: number): void {
-    requireFreeBytes(path.dirname(this.#names.part), contentBytes + HASH_BYTES);
+  expectSize(contentBytes: number): void {
+    const neededBytes = contentBytes + HASH_BYTES;
+    const availableBytes = usableBytes(path.dirname(this.#names.part));
+    if (neededBytes > availableBytes) this.#shortage = { neededBytes, availableBytes };
   }
 
+  /** Appends to the file. Rejects with ENOSPC if that could exceed the limit of `expectSize`. */
   async write(bytes: Uint8Array): Promise<void> {
+    if (this.#shortage !== undefined) await this.#requireHalfFree(bytes.length, this.#shortage);
     let offset = 0;
     while (offset < bytes.length) {
       const { bytesWritten } = await this.#handle.write(bytes, offset, bytes.length - offset);
@@ -68,6 +76,19 @@ export class SnapshotFile {
   async close(): Promise<void> {
     await this.#handle.close();
     await rm(this.#names.part, { force: true });
+  }
+
+  /** The other half is left for other programs, such as a member on the same volume. */
+  async #requireHalfFree(nextBytes: number, shortage: SpaceShortage): Promise<void> {
+    const directory = path.dirname(this.#names.part);
+    const fits = (): boolean => {
+      const unsyncedBytes = this.#bytes - this.#syncedBytes + nextBytes;
+      return usableBytes(directory) - unsyncedBytes > shortage.availableBytes / 2;
+    };
+    if (fits()) return;
+    await sync(this.#handle); // the file system compresses the data, and accounts for it, when it is written out
+    this.#syncedBytes = this.#bytes;
+    if (!fits()) throw noSpaceError(directory, shortage);
   }
 
   async #check(): Promise<void> {

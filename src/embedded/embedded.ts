@@ -124,7 +124,7 @@ export class Embedded extends Client {
       saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` });
       for await (const { blob, remainingBytes } of this.maintenance.snapshot(options)) {
         const isFirstChunk = saved.bytes === 0;
-        if (isFirstChunk) saved.requireSpace(blob.length + Number(remainingBytes));
+        if (isFirstChunk) saved.expectSize(blob.length + Number(remainingBytes));
         await saved.write(blob);
       }
       if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");

@@ -21,6 +21,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   "kube-controller-manager": INSTALL_KUBERNETES,
   "kube-scheduler": INSTALL_KUBERNETES,
   kubectl: INSTALL_KUBERNETES,
+  "mkfs.btrfs": "apt-get install btrfs-progs",
   promtool: "apt-get install prometheus",
   rclone: INSTALL_S3_TOOLS,
   weed: INSTALL_S3_TOOLS,

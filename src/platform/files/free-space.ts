@@ -1,29 +1,53 @@
-// The free space of a file system, and the check that precedes every large write.
-import { statfsSync } from "node:fs";
+// The free space of a file system, and the check that precedes every large write. Disk quotas are ignored. All sizes
+// are infinite for a file system that reports none, such as ramfs. All functions throw system errors.
+import { type StatsFs, statfsSync } from "node:fs";
 import { constants } from "node:os";
 
 const MIB = 1024 * 1024;
+/** BTRFS_SUPER_MAGIC. The `bfree` of btrfs includes space for metadata, which not even root can use for files. */
+const BTRFS = 0x9123683e;
 
-/**
- * Returns the free bytes of the file system of `directory`, ignoring disk quotas. The result is infinite for a file
- * system that reports no size, such as ramfs. `withReserved` includes the blocks that only root may use. Throws system
- * errors.
- */
-export function freeBytes(directory: string, { withReserved = false } = {}): number {
-  const { blocks, bavail, bfree, bsize, frsize } = statfsSync(directory);
-  const freeBlocks = withReserved ? bfree : bavail;
+/** Returns the bytes that are free for all users on the file system of `directory`. */
+export function freeBytes(directory: string): number {
+  const stats = statfsSync(directory);
+  return bytesOf(stats.bavail, stats);
+}
+
+/** Like `freeBytes`, but includes the reserved blocks if this process runs as root. */
+export function usableBytes(directory: string): number {
+  const stats = statfsSync(directory);
+  const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
+  return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
+}
+
+/** Returns the size of the file system of `directory`. */
+export function totalBytes(directory: string): number {
+  const stats = statfsSync(directory);
+  return bytesOf(stats.blocks, stats);
+}
+
+function bytesOf(blockCount: number, { blocks, bsize, frsize }: StatsFs): number {
   // Blocks are counted in units of `frsize`, which older versions of Node do not report.
-  return blocks > 0 ? freeBlocks * (frsize || bsize) : Number.POSITIVE_INFINITY;
+  return blocks > 0 ? blockCount * (frsize || bsize) : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Throws a system error with the code ENOSPC, which states the required and the available space, unless a task that
- * needs `neededBytes` in total fits into `directory`. `writtenBytes` is the part that the task has already written.
+ * Throws `noSpaceError` unless a task that needs `neededBytes` in total fits into `directory`. `writtenBytes` is the
+ * part that the task has already written.
  */
 export function requireFreeBytes(directory: string, neededBytes: number, { writtenBytes = 0 } = {}): void {
-  const availableBytes = freeBytes(directory, { withReserved: process.geteuid?.() === 0 }) + writtenBytes;
-  if (availableBytes >= neededBytes) return;
+  const availableBytes = usableBytes(directory) + writtenBytes;
+  if (availableBytes < neededBytes) throw noSpaceError(directory, { neededBytes, availableBytes });
+}
+
+export interface SpaceShortage {
+  readonly neededBytes: number;
+  readonly availableBytes: number;
+}
+
+/** Returns a system error with the code ENOSPC, which states the required and the available space. */
+export function noSpaceError(directory: string, { neededBytes, availableBytes }: SpaceShortage): Error {
   const sizes = `needs ${Math.ceil(neededBytes / MIB)} MiB, but only ${Math.floor(availableBytes / MIB)} MiB are free`;
   const message = `ENOSPC: not enough free space in ${directory}: the copy ${sizes}; free up space or enlarge the volume`;
-  throw Object.assign(new Error(message), { code: "ENOSPC", errno: -constants.errno.ENOSPC, syscall: "statfs" });
+  return Object.assign(new Error(message), { code: "ENOSPC", errno: -constants.errno.ENOSPC, syscall: "statfs" });
 }

@@ -1,3 +1,10 @@
 // File system helpers: free space, and the ownership of new files.
-export { freeBytes, requireFreeBytes } from "./free-space.ts";
+export {
+  freeBytes,
+  noSpaceError,
+  requireFreeBytes,
+  type SpaceShortage,
+  totalBytes,
+  usableBytes,
+} from "./free-space.ts";
 export { inheritOwner, inheritOwnerNow } from "./owner.ts";

@@ -1,36 +1,8 @@
 // Copies of the store on a volume that is too small for them. The volume is a real mount.
-import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runInNamespaces, withoutNamespaces } from "../../support/namespaces.ts";
-import { ROOT } from "../../support/repository.ts";
+import { withoutNamespaces } from "../../support/namespaces.ts";
 import { skipWithout } from "../../support/system-programs.ts";
-import { temporaryDirectory } from "../../support/temporary-directory.ts";
-
-const PRELUDE = `
-import assert from "node:assert/strict";
-import fs from "node:fs";
-import { Client } from "./src/client/index.ts";
-import { freeBytes, DiskEngine } from "./src/db/adapters/index.ts";
-import { LMDB } from "./src/db/adapters/lmdb/lmdb-format.ts";
-import { SQLITE } from "./src/db/adapters/sqlite/sqlite-format.ts";
-import { Cluster } from "./test/support/cluster/cluster.ts";
-import { runKeelson } from "./test/support/run-program.ts";
-const [dir, elsewhere] = process.argv.slice(1);
-const MIB = 1024 * 1024;
-const SHORTAGE = /needs \\d+ MiB, but only \\d+ MiB are free/;
-const free = () => fs.rmSync(dir + "/other", { force: true });
-const leave = (bytes) => { free(); fs.writeFileSync(dir + "/other", Buffer.alloc(freeBytes(dir) - bytes)) };
-const files = () => fs.globSync("**/*", { cwd: dir }).sort();
-const fill = async (client) => { for (let at = 0; at < 12; at++) await client.put("key" + at, "v".repeat(MIB)) };
-`;
-
-/** Runs a program whose `dir`, which also holds its temporary directories, is a volume of `mib` MiB. */
-function onVolume(mib: number, code: string): void {
-  const script = `mount -t tmpfs -o size=${mib}m tmpfs "$1" && TMPDIR="$1" "$3" --input-type=module -e "$4" "$1" "$2"`;
-  const args = [temporaryDirectory(), temporaryDirectory(), process.execPath, PRELUDE + code];
-  const { status, stderr } = runInNamespaces(script, { args, cwd: ROOT });
-  assert.equal(status, 0, stderr);
-}
+import { onVolume } from "./on-volume.ts";
 
 const skip = withoutNamespaces;
 
@@ -103,5 +75,21 @@ test("a migration that does not fit leaves the directory to etcd", { skip: skip 
     const before = etcdFiles();
     assert.match((await runKeelson(["serve", ...etcd.flags])).stderr, SHORTAGE);
     assert.deepEqual(etcdFiles(), before);`,
+  );
+});
+
+test("a backup that exceeds the free space uses less than half of it, but one that fits may use more", { skip }, () => {
+  onVolume(
+    16,
+    `
+    const { SnapshotFile } = await import("./src/client/snapshot-file.ts");
+    const save = async (bytes) => {
+      const file = await SnapshotFile.create({ file: dir + "/backup", part: dir + "/part" });
+      file.expectSize(bytes);
+      while (file.bytes < bytes) await file.write(new Uint8Array(32_768));
+    };
+    await assert.rejects(save(20 * MIB), SHORTAGE);
+    assert.equal(Math.floor(freeBytes(dir) / MIB), 8);
+    await save(15 * MIB);`,
   );
 });

@@ -114,7 +114,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
     const { signal, stop } = untilInterrupted(TERMINATING_SIGNALS);
     const file = await openFile(path);
     try {
-      file.requireSpace(totalBytes);
+      file.expectSize(totalBytes);
       const hash = createHash("sha256");
       for (const chunk of chunks) {
         hash.update(chunk);
@@ -151,7 +151,7 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
       if (file.bytes === 0) {
         const totalBytes = blob.length + Number(remainingBytes);
         reserve?.(totalBytes);
-        file.requireSpace(totalBytes);
+        file.expectSize(totalBytes);
       }
       await file.write(blob);
       display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
