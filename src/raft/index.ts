@@ -11,6 +11,7 @@ export {
   type TransportKind,
 } from "./config.ts";
 export type { Entry, EntryPayload, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
+export { entryBytes } from "./entry.ts";
 export type { ProposeResult, Refusal, RequestResult } from "./handlers/client-messages.ts";
 export type { SliceBounds } from "./log.ts";
 export {

@@ -4,6 +4,7 @@ import { open, rename } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
 import { freeBytes, inheritOwner, inheritOwnerNow } from "../../platform/files/index.ts";
+import { COMMIT_BYTES } from "../mvcc/index.ts";
 
 export { freeBytes };
 
@@ -26,13 +27,10 @@ export function makeDirectory(directory: string): void {
   }
 }
 
-/** With less free space, a transaction of the storage engine may not fit. */
-export const FULL_BYTES = 4 * 1024 * 1024;
-
-/** A message with the free bytes if the file system of `directory` is full. */
+/** A message with the free bytes if the file system of `directory` may be too full for a commit. */
 export function diskFullMessage(directory: string): string | undefined {
   const room = freeBytes(directory);
-  return room < FULL_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
+  return room < COMMIT_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
 }
 
 /** Returns the size of a file in bytes, or 0 if it is missing. */

@@ -17,7 +17,7 @@ export { type ApiHost, createApiHost } from "./host.ts";
 export type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 export { createHttpServer } from "./http/http-server.ts";
 export { LateError } from "./late-error.ts";
-export type { Member, MemberAvailability, MemberDisk, MemberStatus, Outage } from "./member.ts";
+export type { CompactionUrgency, Member, MemberAvailability, MemberDisk, MemberStatus, Outage } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
 export { MemberRemovedError } from "./rejection.ts";

@@ -78,6 +78,8 @@ export interface Member {
   linearize(): Promise<void>;
   /** Resolves when the last compaction has deleted its records. */
   compacted(): Promise<void>;
+  /** Rates a compaction that waits for a reader. The store has grown by `growthBytes` since that reader started. */
+  compactionUrgency(growthBytes: number): CompactionUrgency;
 
   leases: {
     /** Renews a lease on the leader. Resolves with its TTL in seconds; 0: the lease doesn't exist. */
@@ -117,3 +119,9 @@ export interface Member {
   /** Calls `listener` when this member learns of another leader. Returns a function that removes the listener. */
   onLeaderChange(listener: (leader: bigint) => void): () => void;
 }
+
+/**
+ * A compaction is "urgent" if space is short or a call waits for it, and "disk-threatened" if a further delay could
+ * fill the disk.
+ */
+export type CompactionUrgency = "background" | "urgent" | "disk-threatened";

@@ -13,6 +13,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Principal } from "../auth/index.ts";
+import type { CompactionUrgency } from "./member.ts";
 
 /** A call, as its handler sees it. */
 export interface Call {
@@ -47,6 +48,9 @@ export const HIGH_WATER_BYTES = 65_536;
  */
 export const WHOLE_BYTES_MAX = 4_194_304;
 
+/** Whether a compaction is waiting for a slow reader, and how long it can afford to wait. See drain-timeout.ts. */
+export type CompactionWait = "none" | CompactionUrgency;
+
 /**
  * An encoded response, as chunks whose concatenation is the message. The chunks of a large response are encoded on
  * demand. The receiver must call `release` in the end, even if the response wasn't sent.
@@ -60,13 +64,13 @@ export class Encoded {
    * Whether a compaction is waiting for `release`. Only the response to a read may define it, because the transport
    * then aborts a stalled call with a retryable error.
    */
-  readonly blocksCompaction: (() => boolean) | undefined;
+  readonly compactionWait: (() => CompactionWait) | undefined;
 
   constructor(
     chunks: Iterable<Uint8Array>,
-    { length, release, blocksCompaction }: { length: number; release: () => void; blocksCompaction?: () => boolean },
+    { length, release, compactionWait }: { length: number; release: () => void; compactionWait?: () => CompactionWait },
   ) {
-    this.blocksCompaction = blocksCompaction;
+    this.compactionWait = compactionWait;
     this.chunks = chunks;
     this.length = length;
     this.release = release;

@@ -119,6 +119,7 @@ export function replicaOptions(
       quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0, // for the replica, 0 means no limit
       memoryBytesMax: storeBytes,
       logBytesMax: config.logBytesMax ?? writeBytes,
+      ...(config.logBytesMax !== undefined && { singleMemberLogBytesMax: config.logBytesMax }),
       unflushedBytesMax: writeBytes,
       pendingBytesMax: Math.max(writeBytes, commandBytesMax), // the largest command must fit
       snapshotCount,

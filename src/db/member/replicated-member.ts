@@ -3,13 +3,16 @@
 
 import { assert, type Clock, type Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import type { CompactionUrgency } from "../api/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
 import type { Attributed, AuthCommand, AuthReader } from "../auth/index.ts";
 import { UNKNOWN_MEMBER } from "../join/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableReader } from "../mvcc/index.ts";
+import { threatensDisk } from "../mvcc/index.ts";
 import {
   type ClusterCommand,
   type Effects,
+  knownFreeBytes,
   type LeaseOutcome,
   type MemberCommand,
   type MemberCommandResult,
@@ -349,6 +352,11 @@ export class ReplicatedMember implements Member {
     if (compaction === "done" || this.stopped) return Promise.resolve();
     this.loop.handle(() => this.mutableReplica.expediteCompaction());
     return new Promise((resolve) => this.compactionWaiters.push({ revision, resolve }));
+  }
+
+  compactionUrgency(growthBytes: number): CompactionUrgency {
+    if (threatensDisk({ growthBytes }, knownFreeBytes(this.engines))) return "disk-threatened";
+    return this.mutableReplica.isCompactionUrgent ? "urgent" : "background";
   }
 
   /** Calls `listener` after key writes proposed by this member are applied. Returns a function that unsubscribes. */

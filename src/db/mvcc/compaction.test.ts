@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { finish, Prng } from "../../base/index.ts";
 import { bytesOf } from "./bytes.ts";
 import type { Command, RequestOp, TxnRequest } from "./requests.ts";
+import { revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
@@ -163,3 +164,34 @@ test("a hash taken during a scan equals that of a store that finishes every comp
     }
   }
 });
+
+/** Returns a store whose keys were written twice in random order, with a pending compaction of the first versions. */
+function overwrittenStore(keyCount: number) {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  const keys = new Prng(1).shuffle(Array.from({ length: keyCount }, (_, index) => `k${index}`));
+  for (const key of [...keys, ...keys]) put(store, key);
+  store.apply({ type: "compact", revision: store.revision });
+  return { engine, store };
+}
+
+test("compaction deletes records in revision order, whatever the order of their keys", () => {
+  const { engine, store } = overwrittenStore(1000);
+  while (!store.continueCompaction(10)) {
+    store.commit(1);
+    const [oldest] = engine.range("key", {});
+    assert.equal(oldest && revisionOf(oldest[0]).main, 2 + store.operations.compacted);
+  }
+  assert.equal(store.operations.compacted, 1000);
+});
+
+for (const [isNearlyFull, batchSize] of [
+  [false, 4000],
+  [true, 64],
+] as const) {
+  test(`compaction of a ${isNearlyFull ? "nearly full" : "large"} store queues at most ${batchSize} chunks`, () => {
+    const { store } = overwrittenStore(5000);
+    while (!store.continueCompaction(1, { isNearlyFull })) assert.ok(store.queuedDeletions <= batchSize);
+    assert.equal(store.operations.compacted, 5000);
+  });
+}

@@ -38,7 +38,7 @@ export { RESTORED_REVISION_MAX } from "./revision.ts";
 export { findingDamage } from "./row-damage.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
-export { RESERVE_MIB } from "./storage/disk-reserve.ts";
+export { RESERVE_BYTES, RESERVE_MIB, threatensDisk } from "./storage/disk-reserve.ts";
 export {
   type Bounds,
   COMMIT_BYTES,
@@ -49,6 +49,7 @@ export {
   type Row,
   TABLES,
   type Table,
+  ViewAbortedError,
   type Write,
 } from "./storage/engine.ts";
 export { MemoryEngine } from "./storage/memory-engine.ts";

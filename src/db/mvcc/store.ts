@@ -558,16 +558,16 @@ export class Store {
 
   /**
    * Streams the store as of the last `commit` for a SnapshotLoader, in chunks of about `chunkBytes`. The store may
-   * change while the stream is being read.
+   * change while the stream is being read. The stream throws ViewAbortedError if that threatens to fill the disk.
    */
   snapshot(chunkBytes = 65_536): Generator<Uint8Array, void, undefined> {
     const keysTo = revisionKey({ main: this.committedRevision + 1, sub: 0 });
-    return writeSnapshot(this.engine.view(), { keysTo, chunkBytes });
+    return writeSnapshot(this.engine.view({ isAbortable: true }), { keysTo, chunkBytes });
   }
 
   /**
    * Streams the store as an etcd snapshot file. There must be no uncommitted changes at the time of the call, but the
-   * store may change while the stream is being read.
+   * store may change while the stream is being read. Like `snapshot`, the stream can throw ViewAbortedError.
    *
    * `others` are additional buckets, whose names must sort before "keelson". If `clusterId` is given, the file records
    * it with the revision, and also records `time` if there are key leases.
@@ -580,7 +580,7 @@ export class Store {
     const { rows, sizeBytes } = this.state.buffer;
     // If there are key leases, the file has a second copy of all leases, which includes the deadlines.
     const copiedLeases = hasKeyLeases ? this.leaseCount : 0;
-    return backupOf(this.engine.view(), { rows, sizeBytes, leases: copiedLeases }, buckets);
+    return backupOf(this.engine.view({ isAbortable: true }), { rows, sizeBytes, leases: copiedLeases }, buckets);
   }
 
   /**

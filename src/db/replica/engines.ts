@@ -1,5 +1,6 @@
 // The interface to a member's storage engines. An engine is a named on-disk database that holds one store. A member
 // normally has one engine, and a second one while it receives a snapshot.
+import { isSystemError } from "../../base/index.ts";
 import type { Engine } from "../mvcc/index.ts";
 
 /**
@@ -18,4 +19,17 @@ export interface Engines {
   remove(name: string): void;
   /** The free bytes of the engines' file system. If the method is absent, space is unlimited. */
   freeBytes?(): number;
+}
+
+/**
+ * Returns the free bytes on the disk, or Infinity if space is unlimited or the query fails. A failure, such as a deleted
+ * directory, can be ignored here because the member's next write reports it.
+ */
+export function knownFreeBytes(engines: Pick<Engines, "freeBytes">): number {
+  try {
+    return engines.freeBytes?.() ?? Number.POSITIVE_INFINITY;
+  } catch (error) {
+    if (isSystemError(error)) return Number.POSITIVE_INFINITY;
+    throw error;
+  }
 }

@@ -24,6 +24,7 @@ export { nextResignationStep, successorsOf } from "./disk/resignation.ts";
 export { Driver, type DriverPorts } from "./driver.ts";
 export type { Effects } from "./effects.ts";
 export type { Engines } from "./engines.ts";
+export { knownFreeBytes } from "./engines.ts";
 export type { ClockState } from "./leases/cluster-clock.ts";
 export type { KnownExpiry } from "./leases/lease-clock.ts";
 export type { LogLimit, ReplicaObserver, SnapshotTransfer } from "./observer.ts";

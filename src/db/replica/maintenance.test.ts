@@ -121,3 +121,35 @@ test("an idle member commits the deletions of a scan that finishes after its las
   maintenance.work(1000, 1);
   assert.equal(watchable.store.pendingWrites, 0);
 });
+
+for (const putsPerTurn of [200, 4000]) {
+  test(`compaction keeps up with ${putsPerTurn} puts per turn`, () => {
+    const { watchable, maintenance, put } = started();
+    const { store } = watchable;
+    for (let now = 0; store.operations.puts < 30_000; now += 10) {
+      for (let puts = 0; puts < putsPerTurn && !maintenance.holdsEntries(); puts += 200) put(200);
+      watchable.apply({ type: "compact", revision: store.revision });
+      maintenance.tick(now, 0);
+      maintenance.work(now, 0);
+      maintenance.worked(50);
+      const backlog = store.operations.puts - store.operations.compacted;
+      assert.ok(backlog < 8000, `${backlog} versions are stored`);
+    }
+  });
+}
+
+test("a scan holds back entries only while it can run, and not during an offline replay", () => {
+  const { watchable, maintenance, put } = started();
+  put(2000);
+  assert.equal(maintenance.holdsEntries(), false);
+  const reader = { at: 1 };
+  watchable.store.holdHistory(reader);
+  watchable.apply({ type: "compact", revision: watchable.store.revision });
+  put(2000);
+  assert.equal(maintenance.holdsEntries(), false);
+  watchable.store.releaseHistory(reader);
+  put(2000);
+  assert.equal(maintenance.holdsEntries(), true);
+  maintenance.releaseEntries();
+  assert.equal(maintenance.holdsEntries(), false);
+});

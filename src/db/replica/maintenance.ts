@@ -127,6 +127,11 @@ export class Maintenance {
     return puts - this.matchedPuts > this.limits.compactedRecords;
   }
 
+  /** Suspends `holdsEntries` until the next chunk of the scan, for callers that apply entries without calling `work`. */
+  releaseEntries(): void {
+    this.matchedPuts = Number.POSITIVE_INFINITY;
+  }
+
   private get isExpedited(): boolean {
     return this.watchable.store.finishedCompactRevision < this.expeditedRevision;
   }

@@ -39,6 +39,8 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly pendingBytesMax: number;
   /** The maximum size of the log entries in memory. A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
+  /** A lower limit that applies while the cluster has a single member, which retains entries for no follower. */
+  readonly singleMemberLogBytesMax: number;
   /**
    * The maximum size of the rows that are not yet durable in the engine. Above this limit, proposals wait. The store is
    * committed whenever it has grown by an eighth of the limit.
@@ -91,6 +93,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   quotaBytes: 2 * 1024 * 1024 * 1024,
   memoryBytesMax: 0,
   logBytesMax: 128 * 1024 * 1024,
+  singleMemberLogBytesMax: 8 * 1024 * 1024,
   unflushedBytesMax: 128 * 1024 * 1024,
   snapshotCount: 10_000,
   keepEntries: 5000,

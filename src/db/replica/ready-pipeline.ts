@@ -16,10 +16,14 @@
 // The commit index has no sync of its own, so a restarted member may be behind what it had applied until it hears from
 // a leader. That is harmless for keys, but would bring back a revoked permission. So an auth entry (a change to users
 // or roles) is applied only when a commit index that covers it is durable, too.
+
 import { assert } from "../../base/index.ts";
 import type { Entry, LogIndex, Message, RaftNode, Ready, Snapshot } from "../../raft/index.ts";
+import { entryBytes } from "../../raft/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import { isAuthEntry } from "./commands/command-codec.ts";
+
+const PARTIAL_APPEND_BYTES = 2 * 1024 * 1024;
 
 /** A Ready that has not been both persisted and applied yet. */
 interface InFlight {
@@ -83,16 +87,20 @@ export class ReadyPipeline {
   }
 
   /**
-   * Returns the disk work that persists all waiting Readys, or undefined if an append is in flight or nothing has to be
+   * Returns the disk work that persists the waiting Readys, or undefined if an append is in flight or nothing has to be
    * written. Readys that need no write count as durable at once, and their held messages are added to `released`.
-   * `flush` forces a write even if only the commit index has changed.
+   * `flush` forces a write even if only the commit index has changed. If `isTooLarge` for their bytes, only the
+   * first Readys are written.
    */
-  startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
+  startAppend(
+    released: Message[],
+    { flush, isTooLarge }: { readonly flush: boolean; readonly isTooLarge: (bytes: number) => boolean },
+  ): Work | undefined {
     if (this.work !== undefined) return undefined;
     const areAllPersisted = this.queue.length === this.persisted;
     if (areAllPersisted && !this.wal.isAppendDue && !flush) return undefined;
     assert(this.appending === 0, "only one append is in flight at a time");
-    const waiting = this.queue.slice(this.persisted);
+    const waiting = leadingReadys(this.queue.slice(this.persisted), isTooLarge);
     const work = this.wal.append(
       waiting.map(({ ready }) => ready),
       { flush: flush || !this.isCommitDurable(this.authIndex) },
@@ -171,6 +179,17 @@ export class ReadyPipeline {
       this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
     }
   }
+}
+
+/** Returns all Readys, or about PARTIAL_APPEND_BYTES of them if all would be too large. */
+function leadingReadys(waiting: readonly InFlight[], isTooLarge: (bytes: number) => boolean): readonly InFlight[] {
+  let bytes = 0;
+  let leadingCount = 0;
+  for (const { ready } of waiting) {
+    if (bytes < PARTIAL_APPEND_BYTES) leadingCount++;
+    for (const entry of ready.entries) bytes += entryBytes(entry);
+  }
+  return leadingCount < waiting.length && isTooLarge(bytes) ? waiting.slice(0, leadingCount) : waiting;
 }
 
 /** Returns the last index of the existing log that a Ready leaves in place; Infinity if the Ready replaces nothing. */

@@ -27,6 +27,7 @@ import { Background } from "./background.ts";
 import type { AlarmCommand, MemberCommand } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
+import type { Engines } from "./engines.ts";
 import { type ClockState, ClusterClock } from "./leases/cluster-clock.ts";
 import { Leases } from "./leases/leases.ts";
 import { Maintenance } from "./maintenance.ts";
@@ -43,6 +44,7 @@ import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
+import { exceedsBacklogLimit } from "./store-backlog.ts";
 import { withLimits, withTimePlaceholder } from "./writes/complete-command.ts";
 import { Writes } from "./writes/writes.ts";
 
@@ -60,6 +62,7 @@ export class Replica {
   readonly watchable: WatchableStore;
   private readonly state: AppliedState;
   private readonly wal: Wal;
+  private readonly engines: Engines;
   private readonly node: RaftNode;
   private readonly context: ReplicaContext;
   private readonly writes: Writes;
@@ -75,6 +78,8 @@ export class Replica {
   private released: Message[] = [];
   /** Set by `flush`: the next append must write even if only the commit index has changed. */
   private isFlushDue = false;
+  /** Whether the last `drive` stopped applying entries, and will continue after some maintenance. */
+  private isApplyPaused = false;
   private freeBytes = Number.POSITIVE_INFINITY;
   private alarmListener: (command: AlarmCommand) => void = () => undefined;
   /** Set at each tick, and when background work has ended. */
@@ -108,6 +113,7 @@ export class Replica {
     this.watchable = watchable;
     this.state = state;
     this.wal = wal;
+    this.engines = engines;
     this.node = node;
     this.now = now;
     this.lastNotified = { leader: undefined, term: node.term };
@@ -460,6 +466,7 @@ export class Replica {
     if (store.finishedCompactRevision > finishedBefore) this.context.outbox.compacted = true;
     this.maintenance.commit(now, this.appliedIndex);
     this.maintenance.expediteCompaction();
+    this.maintenance.releaseEntries();
     this.isFlushDue = true;
   }
 
@@ -595,7 +602,11 @@ export class Replica {
   private drive(): Work | undefined {
     const { outbox } = this.context;
     const now = this.now;
-    const mayAppend = !this.background.holdsAppends(this.freeBytes);
+    const isTooLarge = (appendBytes: number): boolean =>
+      !this.isFlushDue && exceedsBacklogLimit(this.storeBacklogBytes() + appendBytes, this.engines);
+    const isStoreBehind = isTooLarge(0);
+    if (isStoreBehind && this.watchable.store.unflushedCommits === 0) this.commitSoon();
+    const mayAppend = !isStoreBehind && !this.background.holdsAppends(this.freeBytes);
     let append: Work | undefined;
     let hasAdvanced: boolean;
     do {
@@ -605,15 +616,27 @@ export class Replica {
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
       if (mayAppend && append === undefined)
-        append = this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
+        append = this.pipeline.startAppend(this.released, { flush: this.isFlushDue, isTooLarge });
       hasAdvanced = this.pipeline.process(this.node, this.machine);
     } while (hasAdvanced || this.node.hasReady());
+    this.isApplyPaused = this.machine.isBusy;
     const hadNothingToFlush = mayAppend && this.pipeline.isIdle;
     if (append !== undefined || hadNothingToFlush) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
     if (this.servesReads(now)) this.reads.serve(this.appliedIndex);
     return append;
+  }
+
+  /**
+   * The size of the entries that are in the log on disk, but not in the store on disk. Appends wait for this backlog,
+   * so unapplied entries count only while they are being applied. Otherwise they might be waiting for an append.
+   */
+  private storeBacklogBytes(): number {
+    const { node, appliedIndex, durableIndex } = this;
+    const { unflushedBytes } = this.watchable.store;
+    if (!this.isApplyPaused || durableIndex <= appliedIndex) return unflushedBytes;
+    return unflushedBytes + node.logBytesAfter(appliedIndex) - node.logBytesAfter(durableIndex);
   }
 
   /**

@@ -15,7 +15,7 @@ const TRANSPORTS = ["gRPC", "JSON over HTTP/2", "JSON over HTTP/1.1"] as const;
 const VALUE = new Uint8Array(1_000_000);
 const KEYS = 12;
 const RANGE = { key: btoa("k"), range_end: btoa("l") };
-/** Longer than a stalled client may block a compaction. */
+/** Longer than a stalled client may block an urgent compaction. */
 const LONG_MS = 4500;
 
 interface Download {
@@ -31,11 +31,16 @@ async function filledMember(): Promise<ServedMember> {
   return served;
 }
 
-/** Makes every record of the range obsolete. Resolves when the records are deleted. */
-async function compactAll({ member }: ServedMember): Promise<void> {
+/** Makes every record of the range obsolete. */
+async function startCompaction({ member }: ServedMember): Promise<void> {
   await member.execute({ type: "delete-range", request: { key: Buffer.from("k"), rangeEnd: Buffer.from("l") } });
   await member.execute({ type: "compact", revision: member.watchable.store.revision });
-  await member.compacted();
+}
+
+/** Waits until the records are deleted, which makes the compaction urgent. */
+async function compactAll(served: ServedMember): Promise<void> {
+  await startCompaction(served);
+  await served.member.compacted();
 }
 
 interface Request {
@@ -107,6 +112,14 @@ describe("large responses during a compaction", { concurrency: true }, () => {
       await compactAll(served);
       assert.equal(await range.finish(), transport === "gRPC" ? "status 14" : "aborted");
       assert.deepEqual([await write.finish(), await read.finish()], ["complete", "complete"]);
+    });
+
+    test(`${transport}: a client may pause for longer during a background compaction`, async (t) => {
+      await using served = await filledMember();
+      const range = await download(t, served, { transport });
+      await startCompaction(served);
+      await sleep(LONG_MS);
+      assert.equal(await range.finish(), "complete");
     });
 
     const skip = transport === "JSON over HTTP/1.1" && process.platform !== "linux" && "needs /proc/net/tcp";

@@ -1,9 +1,9 @@
-// A spare segment that is late must not make the log create two segments on a disk that has room for one.
+// Appends to the log on a nearly full disk wait for the spare segment, and for a store that has fallen behind.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import type { Work } from "../../../src/db/wal/index.ts";
-import { leaderOf, put, started } from "./scenario.ts";
+import { followerOf, leaderOf, put, started } from "./scenario.ts";
 
 const MIB = 1024 * 1024;
 const SEGMENT_BYTES = 16_384;
@@ -48,4 +48,28 @@ test("appends wait for the spare segment on a disk that is nearly full", () => {
 
 test("appends don't wait for it on a disk with room", () => {
   assert.ok(segmentsBesideTheSpare(100 * MIB) > 0);
+});
+
+/** Returns the most entries of 500 KB that were in a follower's log but not in its store during a burst. */
+function largestBacklog(freeBytes: number): number {
+  const cluster = started();
+  const { replica } = followerOf(cluster);
+  Object.assign(replica["engines"], { freeBytes: () => freeBytes });
+  const { store } = replica.watchable;
+  let backlog = 0;
+  const hasCaughtUp = (): boolean => {
+    backlog = Math.max(backlog, replica.durableIndex - store.durableAppliedIndex);
+    return store.liveKeys === 30;
+  };
+  for (let number = 0; number < 30; number++) {
+    cluster.propose(leaderOf(cluster), put(`k${number}`, "x".repeat(500_000)));
+    hasCaughtUp();
+  }
+  cluster.until(hasCaughtUp, { what: "the follower's catch-up" });
+  return backlog;
+}
+
+test("a follower keeps its log close to its store only if its disk is nearly full", () => {
+  assert.ok(largestBacklog(50 * MIB) < 20);
+  assert.ok(largestBacklog(1000 * MIB) > 20);
 });

@@ -134,6 +134,7 @@ export const storeBugs: readonly PlantedBug[] = [
   memberBug(
     {
       name: "tombstone-deleted-first",
+      number: 257,
       does: "compaction deletes a tombstone before the puts of its key, so a crash in between resurrects the key",
       kind: "S",
       ceiling: 500,

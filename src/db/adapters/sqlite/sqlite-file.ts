@@ -18,6 +18,7 @@ import { connectReader, connectWritable } from "./connections.ts";
 import { openError, readError, writeError } from "./sqlite-errors.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
 import { SqliteWriter } from "./sqlite-writer.ts";
+import { walBytes } from "./wal-file.ts";
 
 /** Once the writer has connected, only a checkpoint can find a lock taken, and it must not wait for the main reader. */
 const CONNECT_WRITER = "SELECT 1 FROM sqlite_schema; PRAGMA busy_timeout = 0;";
@@ -44,6 +45,8 @@ export class SqliteFile implements StoreFile {
   /** The connection of a closed view. The next view reuses it, and so needs no new file descriptors. */
   private idleReader: SqliteReader | undefined;
   private isWalEmpty = true;
+  /** The size of the WAL after the last transaction, if views have prevented its checkpoint. */
+  private retainedWalBytes = 0;
   /** The size of the database file, which grows only during a checkpoint. */
   private fileBytes: number;
   private isDeleted = false;
@@ -108,6 +111,10 @@ export class SqliteFile implements StoreFile {
     };
   }
 
+  viewGrowthBytes(): number {
+    return this.retainedWalBytes;
+  }
+
   sizes(): EngineSizes {
     return this.reader.sizes(this.fileBytes);
   }
@@ -154,6 +161,7 @@ export class SqliteFile implements StoreFile {
   private async checkpoint(): Promise<void> {
     for (let pass = 0; pass < 2; pass++) {
       const hasPinnedView = [...this.views].some(({ isPinned }) => isPinned);
+      this.retainedWalBytes = hasPinnedView ? walBytes(this.path) : 0;
       if (this.isWalEmpty || hasPinnedView) return;
       this.renewReaders();
       if ((await this.writer.checkpoint()) === "blocked") continue;

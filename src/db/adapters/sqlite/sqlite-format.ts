@@ -29,6 +29,7 @@ function openReadOnly(path: string): StoreFile {
     path,
     ...reads,
     view: () => ({ ...reads, close: () => undefined }),
+    viewGrowthBytes: () => 0,
     sizes: () => reader.sizes(fileBytes),
     write() {
       throw new StorageError(`cannot write ${path}: the file was opened read-only`);

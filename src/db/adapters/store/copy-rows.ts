@@ -2,9 +2,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf } from "../../../base/index.ts";
 import { requireFreeBytes } from "../../../platform/files/index.ts";
-import { type EngineReader, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
+import { COMMIT_BYTES, type EngineReader, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import { CorruptionError } from "../../wal/index.ts";
-import { FULL_BYTES } from "../directories.ts";
 import type { FileBuilder, FileFormat } from "./store-file.ts";
 
 /** The limits of one batch of rows. They bound both memory and the time spent reading in one event loop iteration. */
@@ -24,7 +23,7 @@ interface CopyProgress {
 /** Throws ENOSPC unless the rest of a copy fits. Call it before each transaction, because other files grow too. */
 export function requireSpaceForCopy(directory: string, { dataBytes, writtenBytes, reserveBytes }: CopyProgress): void {
   const copyBytes = Math.max(COPY_FACTOR * dataBytes, writtenBytes);
-  requireFreeBytes(directory, copyBytes + FULL_BYTES + reserveBytes, { writtenBytes });
+  requireFreeBytes(directory, copyBytes + COMMIT_BYTES + reserveBytes, { writtenBytes });
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   removeOthers,
   renameDatabase,
 } from "./generations.ts";
+import { OpenViews } from "./open-views.ts";
 import { nextTransaction, PendingRows } from "./pending-rows.ts";
 import type { EngineSizes, FileFormat, StoreFile } from "./store-file.ts";
 
@@ -29,6 +30,8 @@ export interface DiskEngineOptions {
    */
   readonly onFailure: (error: StorageError) => void;
   readonly viewMsMax?: number;
+  /** Engines on one disk share this object, because the views of a deleted engine still use space. */
+  readonly views?: OpenViews;
   /** Nothing is written: commits stay in memory, and are lost when the engine is closed. */
   readonly isReadOnly?: boolean;
   /** A transaction is durable, `seconds` after it was started. */
@@ -76,7 +79,7 @@ export class DiskEngine implements Engine {
   private defragmenting: Promise<void> | undefined;
   private failure: StorageError | undefined;
   private waiting: (() => void)[] = [];
-  private readonly views = new Map<DiskView, StoreFile>();
+  private readonly views: OpenViews;
   private closed = false;
 
   /** Opens the engine in `directory`, or creates it. Throws StorageError. */
@@ -86,6 +89,7 @@ export class DiskEngine implements Engine {
     this.onCommit = onCommit;
     this.directory = directory;
     this.viewMsMax = viewMsMax;
+    this.views = options.views ?? new OpenViews();
     this.onFailure = (error) => {
       if (this.failure !== undefined) return;
       this.failure = error;
@@ -138,11 +142,11 @@ export class DiskEngine implements Engine {
     this.writeNext();
   }
 
-  view(): EngineView {
+  view({ isAbortable = false } = {}): EngineView {
     const view = new DiskView({ file: this.file.view(), pending: this.pending }, this.viewMsMax, () => {
-      this.views.delete(view);
+      this.views.remove(view);
     });
-    this.views.set(view, this.file);
+    this.views.add(view, { file: this.file, isAbortable });
     return view;
   }
 
@@ -183,12 +187,12 @@ export class DiskEngine implements Engine {
     await this.withoutWrites(() => this.replaceFile("convert", SQLITE, writeCopy));
   }
 
-  /** Waits until everything is durable, and closes the files. Closes open views, too. */
+  /** Waits until everything is durable, and closes the files. Closes all of `options.views`, too. */
   async close(): Promise<void> {
     while (this.copying !== undefined) await this.copying.catch(() => undefined);
     if (!this.isReadOnly) await this.flushed();
     this.closed = true;
-    for (const view of this.views.keys()) view.close();
+    this.views.closeAll();
     await this.file.close();
   }
 
@@ -196,7 +200,7 @@ export class DiskEngine implements Engine {
   async abandon(): Promise<void> {
     this.closed = true;
     this.pending = [];
-    this.file.markDeleted?.();
+    this.markDeleted(this.file);
     while (this.copying !== undefined) await this.copying.catch(() => undefined);
     while (this.isWriting) await this.nextFlush();
     await this.closeAfterViews(this.file);
@@ -217,6 +221,7 @@ export class DiskEngine implements Engine {
   private async write(group: readonly PendingRows[]): Promise<void> {
     if (group.some(({ writes }) => writes.length > 0)) {
       const began = performance.now();
+      this.views.beforeWrite(this.file);
       const { visible, flushed } = this.file.write(group.map(({ writes }) => writes));
       await visible;
       this.pending = this.pending.slice(group.length);
@@ -304,18 +309,19 @@ export class DiskEngine implements Engine {
       }
     }
     // Open views continue with the deleted file, whose space is freed when the last one is closed.
-    old.file.markDeleted?.();
-    const hasViews = this.viewsOf(old.file).length > 0;
+    this.markDeleted(old.file);
+    const hasViews = this.views.of(old.file).length > 0;
     const closed = this.closeAfterViews(old.file);
     if (!hasViews) await closed;
   }
 
   private async closeAfterViews(file: StoreFile): Promise<void> {
-    await Promise.all(this.viewsOf(file).map((view) => view.closed));
+    await Promise.all(this.views.of(file).map((view) => view.closed));
     await file.close();
   }
 
-  private viewsOf(file: StoreFile): readonly DiskView[] {
-    return [...this.views.keys()].filter((view) => this.views.get(view) === file);
+  private markDeleted(file: StoreFile): void {
+    file.markDeleted?.();
+    this.views.markDeleted(file);
   }
 }

@@ -7,6 +7,7 @@ import {
   type Row,
   rowsWithin,
   type Table,
+  type ViewAbortedError,
   type Write,
 } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
@@ -57,6 +58,7 @@ export class DiskView implements EngineView {
   private source: Source<EngineView> | undefined;
   private readonly timer: NodeJS.Timeout;
   private wasRead = false;
+  private abortError: ViewAbortedError | undefined;
   private readonly left: () => void;
   readonly closed: Promise<void>;
   private resolveClosed: () => void = () => undefined;
@@ -90,6 +92,12 @@ export class DiskView implements EngineView {
     this.resolveClosed();
   }
 
+  /** Closes the view, and makes later reads throw `error`. */
+  abort(error: ViewAbortedError): void {
+    this.abortError = error;
+    this.close();
+  }
+
   /** The timeout counts idle time only, because sending a store to a follower may take hours. */
   private closeUnlessRead(): void {
     if (!this.wasRead) return this.close();
@@ -97,8 +105,9 @@ export class DiskView implements EngineView {
     this.timer.refresh();
   }
 
-  /** Throws StorageError when the view was closed, by its user or because it was open for too long. */
+  /** Throws if the view was aborted, or was closed by its user or by the timeout. */
   private open(): Source<EngineView> {
+    if (this.abortError !== undefined) throw this.abortError;
     if (this.source === undefined) throw new StorageError("this view of the store is closed, or was open for too long");
     this.wasRead = true;
     return this.source;

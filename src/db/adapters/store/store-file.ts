@@ -26,6 +26,8 @@ export interface StoreFile extends EngineReader {
   write(commits: readonly (readonly Write[])[]): Written;
   /** Opens a view that later calls of `write` do not affect. A write in progress may appear in it at any time. */
   view(): EngineView;
+  /** The disk space that writes have used, and that cannot be reused until the open views are closed. */
+  viewGrowthBytes(): number;
   sizes(): EngineSizes;
   /** Estimates the size of the rows in a new SQLite file. Only lmdb files implement this method. */
   convertedBytes?(): number;

@@ -9,6 +9,7 @@ import { drainInTime } from "../drain-timeout.ts";
 import { isExpired, readTimeout } from "../grpc/index.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import type { CompactionWait } from "../service.ts";
 import {
   type Answer,
   type BoundMethod,
@@ -179,12 +180,12 @@ export class JsonCall implements Call, Responses<Init> {
 
   /**
    * Writes a response, one chunk per turn. Otherwise a socket that accepts everything would block the event loop. Stops
-   * when the call is cancelled. Rejects with RpcError if the client stalls; see Encoded for `blocksCompaction`.
+   * when the call is cancelled. Rejects with RpcError if the client stalls; see Encoded for `compactionWait`.
    */
-  async write(chunks: Iterable<string>, blocksCompaction?: () => boolean): Promise<void> {
+  async write(chunks: Iterable<string>, compactionWait?: () => CompactionWait): Promise<void> {
     const backlogBytes = (): Promise<number> =>
       this.response.backlogBytes?.() ?? this.host.sendQueues.bytesOf(this.request.socket);
-    const reader = blocksCompaction && { blocksCompaction, backlogBytes };
+    const reader = compactionWait && { compactionWait, backlogBytes };
     for (const chunk of chunks) {
       this.response.write(chunk);
       await this.host.scheduler.nextTurn();

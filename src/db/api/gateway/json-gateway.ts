@@ -119,7 +119,7 @@ export class JsonGateway {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (answered instanceof Encoded) {
-        await call.write(jsonChunks(method.output, answered.chunks), answered.blocksCompaction);
+        await call.write(jsonChunks(method.output, answered.chunks), answered.compactionWait);
       } else response.write(toJsonText(method.output, answered));
       response.end();
     } finally {

@@ -313,9 +313,9 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   /** Encodes and sends the chunks of a large response as the client reads them. */
   private async sendChunks(answer: Encoded): Promise<void> {
-    const { blocksCompaction } = answer;
+    const { compactionWait } = answer;
     const backlogBytes = (): Promise<number> => backlogBytesOf(this.stream, this.connection);
-    const reader = blocksCompaction && { blocksCompaction, backlogBytes };
+    const reader = compactionWait && { compactionWait, backlogBytes };
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
       this.begin();

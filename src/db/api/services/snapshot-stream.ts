@@ -2,7 +2,9 @@
 
 import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { ViewAbortedError } from "../../mvcc/index.ts";
 import { requireAuth } from "../access/authorization.ts";
 import { drainInTime } from "../drain-timeout.ts";
 import type { ApiHost } from "../host.ts";
@@ -12,6 +14,11 @@ import { STORAGE_VERSION } from "../versions.ts";
 import { settledStore } from "./read-store.ts";
 
 const BLOB_BYTES = 32_768;
+/**
+ * A client that takes less than `drainMsMax` to read gets this many blobs at once. HTTP/2 sends that much per event
+ * loop iteration. On a busy member and at a lower rate, the writes could fill the disk before the backup is complete.
+ */
+const BURST = { blobs: 8, drainMsMax: 250 };
 
 /**
  * Sends blobs of 32 KiB, the last one shorter, then the SHA-256 of all of them. Each carries the number of bytes that
@@ -34,15 +41,32 @@ export async function streamSnapshot(
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");
   let remaining = totalBytes;
-  for (const blob of blobs(chunks)) {
+  let burstBlobs = 0;
+  for (const blob of blobs(explainingAbort(chunks))) {
     remaining -= blob.length;
     hash.update(blob);
     responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
-    if (!responses.writable) await drainInTime(responses, clock);
+    burstBlobs--;
+    if (burstBlobs <= 0 && !responses.writable) {
+      const waitingSince = clock.now();
+      await drainInTime(responses, clock);
+      burstBlobs = clock.now() - waitingSince < BURST.drainMsMax ? BURST.blobs : 0;
+    }
     if (cancelled) return;
     requireAuth(member, call, "root of this member");
   }
   responses.send({ remainingBytes: 0n, blob: hash.digest(), version: STORAGE_VERSION });
+}
+
+/** Passes the chunks on, and turns a ViewAbortedError into an error for the client. */
+function* explainingAbort(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  try {
+    yield* chunks;
+  } catch (error) {
+    if (!(error instanceof ViewAbortedError)) throw error;
+    const advice = "retry over a faster connection or with fewer concurrent writes, or enlarge the member's volume";
+    throw new RpcError("resource-exhausted", `the backup was aborted because ${error.message}; ${advice}`);
+  }
 }
 
 /** The same bytes in blobs of BLOB_BYTES. */

@@ -5,8 +5,9 @@
 // Solution: compaction starts when the store uses half of the space available to it, which leaves the other half for
 // the log and for a defragmentation. A single-member cluster also rejects writes before its disk is full. Larger
 // clusters don't, because one full disk would then block all writes, although the other members can continue.
-import { assert, isSystemError } from "../../../base/index.ts";
+import { assert } from "../../../base/index.ts";
 import { COMMIT_BYTES } from "../../mvcc/index.ts";
+import { knownFreeBytes } from "../../replica/index.ts";
 import type { StoreFormat } from "../ports.ts";
 import type { SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
@@ -160,8 +161,8 @@ export class DiskSpace {
       appliedIndex: replica.appliedIndex,
       unflushedCommits: store.unflushedCommits,
     };
-    const reportedBytes = this.queryFreeBytes();
-    if (reportedBytes === undefined) return;
+    const reportedBytes = knownFreeBytes(storage.engines);
+    if (!Number.isFinite(reportedBytes)) return;
 
     // While a backup reads the store, new pages exist only in SQLite's WAL. Reserve the space for their checkpoint.
     const storeFile = storage.engines.sizes();
@@ -182,20 +183,6 @@ export class DiskSpace {
       freeBytes: this.freeBytes,
       roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
     });
-  }
-
-  /**
-   * Returns the free bytes on the disk, or undefined if space is unlimited or the query fails. A failure, such as a
-   * deleted directory, can be ignored here because the member's next write reports it.
-   */
-  private queryFreeBytes(): number | undefined {
-    try {
-      const bytes = this.parts.storage.engines.freeBytes?.();
-      return Number.isFinite(bytes) ? bytes : undefined;
-    } catch (error) {
-      if (isSystemError(error)) return undefined;
-      throw error;
-    }
   }
 }
 

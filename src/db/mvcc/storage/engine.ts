@@ -53,6 +53,9 @@ export interface EngineView extends EngineReader {
   close(): void;
 }
 
+/** Thrown by the reads of a view that the engine has closed to free disk space. */
+export class ViewAbortedError extends Error {}
+
 /**
  * A storage engine. Keys have at most 64 bytes, so that every engine can hold them. Bytes passed to or returned by an
  * engine must not be modified.
@@ -67,5 +70,6 @@ export interface Engine extends EngineReader {
   readonly commits: number;
   /** How many of those are durable. Never decreases; eventually reaches `commits` without further calls. */
   readonly flushedCommits: number;
-  view(): EngineView;
+  /** Set `isAbortable` if a client or a peer determines how long the view stays open. See ViewAbortedError. */
+  view(options?: { readonly isAbortable?: boolean }): EngineView;
 }

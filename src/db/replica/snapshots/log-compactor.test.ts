@@ -115,3 +115,13 @@ test("a snapshot without disk space compacts nothing, and is retried after a del
   for (let tick = 0; tick < 10; tick++) compactor.tick();
   assert.equal(compact(), 100);
 });
+
+test("the lower log limit of a single member ends when a learner or a voter is added", () => {
+  const limits = { snapshotCount: 1e9, keepEntries: 5, logBytesMax: 1e9, singleMemberLogBytesMax: 1000 };
+  const isCompacted = [membershipOf(["d"]), membershipOf(["d"], ["a"]), membershipOf(["a", "d"])].map((value) => {
+    const { node, wal } = joinedParts(100);
+    Object.defineProperty(node, "membership", { value });
+    return new LogCompactor(node, wal, limits).start({ ...store, durableIndex: 100 }) !== undefined;
+  });
+  assert.deepEqual(isCompacted, [true, false, false]);
+});

@@ -34,6 +34,8 @@ export interface CompactionLimits {
   readonly keepEntries: number;
   /** A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
+  /** Applies in addition while the cluster has a single member, counting learners. */
+  readonly singleMemberLogBytesMax?: number;
   /** The store's memory budget. If it is absent or 0, the heap usage of the entries is not limited. */
   readonly memoryBytesMax?: number;
 }
@@ -174,7 +176,8 @@ export class LogCompactor {
 
   /** Returns the limit that the entries after `index` exceed, if any. */
   private limitExceededAfter(index: LogIndex, freeBytes: number): LogLimit | undefined {
-    const { snapshotCount, keepEntries, logBytesMax, memoryBytesMax = 0 } = this.limits;
+    const { snapshotCount, keepEntries, memoryBytesMax = 0 } = this.limits;
+    const logBytesMax = this.currentLogBytesMax();
     const diskBytesMax = Math.max(LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
     const bytes = Math.min(logBytesMax, diskBytesMax);
     if (this.node.logBytesAfter(index) > bytes) return { kind: diskBytesMax < logBytesMax ? "disk" : "size", bytes };
@@ -183,6 +186,12 @@ export class LogCompactor {
     if (heapBytesMax > 0 && extraEntries * ENTRY_HEAP_BYTES > heapBytesMax)
       return { kind: "memory", bytes: heapBytesMax };
     return undefined;
+  }
+
+  private currentLogBytesMax(): number {
+    const { logBytesMax, singleMemberLogBytesMax = logBytesMax } = this.limits;
+    const isSingleMember = members(this.node.membership).length === 1;
+    return isSingleMember ? Math.min(logBytesMax, singleMemberLogBytesMax) : logBytesMax;
   }
 
   /** Reports each follower whose snapshot transfer is wasted by a compaction up to `index`, once per transfer. */

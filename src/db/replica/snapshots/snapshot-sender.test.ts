@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { membershipOf, type RaftNode } from "../../../raft/index.ts";
+import { ViewAbortedError } from "../../mvcc/index.ts";
 import { ReplicaOutbox } from "../effects.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 
@@ -106,4 +107,32 @@ test("the store is not begun again while its chunks may be queued for a follower
   astray.answer(2);
   astray.answer(1);
   assert.equal(beginsAgain(astray, 100), true);
+});
+
+test("an aborted transfer is retried with exponential backoff, until the follower installs a snapshot", () => {
+  function* abortedChunks(): Generator<Uint8Array, void, undefined> {
+    yield* [Uint8Array.of(1), Uint8Array.of(2)];
+    throw new ViewAbortedError("the disk is filling up");
+  }
+  let stream = 0;
+  const openStore = () => {
+    stream++;
+    return { appliedIndex: 9, chunks: abortedChunks() };
+  };
+  const node = { role: "leader", term: 1 } as RaftNode;
+  const sender = new SnapshotSender("a", { node, outbox: new ReplicaOutbox(), openStore }, { chunksInFlightMax: 1 });
+  const ticksUntilRetry = (): number => {
+    sender.pass(NEEDS_SNAPSHOT);
+    const aborted = stream;
+    sender.receive({ ...RECEIVING, stream, nextSequence: 1 });
+    let ticks = 0;
+    for (; stream === aborted && ticks < 1000; ticks++) {
+      sender.tick();
+      assert.equal(sender.pass(NEEDS_SNAPSHOT).chunk.length, 0);
+    }
+    return ticks;
+  };
+  assert.deepEqual(Array.from({ length: 7 }, ticksUntilRetry), [10, 20, 40, 80, 160, 300, 300]);
+  sender.installed("b");
+  assert.equal(ticksUntilRetry(), 10);
 });

@@ -15,6 +15,7 @@
 // While the follower responds to heartbeats, the leader also waits much longer before it gives up: a chunk may hold a
 // large value, or be queued behind entries.
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
+import { ViewAbortedError } from "../../mvcc/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { ReplicaObserver } from "../observer.ts";
 import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
@@ -30,6 +31,8 @@ const GIVE_UP_TICKS = 100;
  * must be finite.
  */
 const QUEUED_TICKS_MAX = 6000;
+/** The pause after a transfer was aborted to free disk space. It doubles until the follower has caught up. */
+const BACKOFF_TICKS = { first: 10, max: 300 };
 const NO_BYTES = new Uint8Array(0);
 
 /** The store as a stream, and the index that it has applied. */
@@ -73,6 +76,7 @@ export class SnapshotSender {
   private readonly openStore: () => StoreStream;
   private readonly chunksInFlightMax: number;
   private readonly streams = new Map<NodeId, Stream>();
+  private readonly backoffs = new Map<NodeId, { readonly pauseTicks: number; remainingTicks: number }>();
   private lastNumber = 0;
 
   constructor(
@@ -99,10 +103,13 @@ export class SnapshotSender {
    */
   pass(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message; // already a heartbeat: a SnapshotRef is never empty
+    const heartbeat = { ...message, chunk: NO_BYTES };
+    const backoff = this.backoffs.get(message.to);
+    if (backoff !== undefined && backoff.remainingTicks > 0) return heartbeat;
     const stream = this.streamFor(message);
     if (stream.isDurable) return this.connectedToLog(message, stream);
     stream.held = message;
-    return { ...message, chunk: NO_BYTES };
+    return heartbeat;
   }
 
   receive({ from, term, stream: number, nextSequence, state }: StoreChunkResponse): void {
@@ -132,11 +139,17 @@ export class SnapshotSender {
       if (stream.held !== undefined) this.outbox.messages.push(this.connectedToLog(stream.held, stream));
       stream.held = undefined;
     }
-    this.fillWindow(from, stream);
+    try {
+      this.fillWindow(from, stream);
+    } catch (error) {
+      if (!(error instanceof ViewAbortedError)) throw error;
+      this.abort(from);
+    }
   }
 
   /** Ends the transfer to a follower that has installed the snapshot, or does not need it. */
   installed(follower: NodeId): void {
+    this.backoffs.delete(follower);
     this.close(follower);
   }
 
@@ -146,6 +159,8 @@ export class SnapshotSender {
   }
 
   tick(): void {
+    if (this.node.role !== "leader") this.backoffs.clear();
+    for (const backoff of this.backoffs.values()) backoff.remainingTicks--;
     for (const [follower, stream] of this.streams) {
       stream.silentTicks++;
       if (this.mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
@@ -266,6 +281,15 @@ export class SnapshotSender {
     part: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
   ): void {
     this.outbox.messages.push({ type: "StoreChunk", from: this.self, to, term, stream, appliedIndex, ...part });
+  }
+
+  /** Ends a transfer, and delays the next one, which would probably be aborted too. */
+  private abort(follower: NodeId): void {
+    const previous = this.backoffs.get(follower);
+    const pauseTicks =
+      previous === undefined ? BACKOFF_TICKS.first : Math.min(2 * previous.pauseTicks, BACKOFF_TICKS.max);
+    this.backoffs.set(follower, { pauseTicks, remainingTicks: pauseTicks });
+    this.close(follower);
   }
 
   private close(follower: NodeId): void {

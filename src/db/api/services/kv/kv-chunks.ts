@@ -1,5 +1,6 @@
 // The chunked encoding of KV responses that may be large. A range is encoded while it is read, so its records are never
 // all in memory as objects.
+
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import {
   type ChunkLimits,
@@ -15,6 +16,7 @@ import {
   type StoreReader,
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
+import type { Member } from "../../member.ts";
 import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
 import type { HeaderAt, HeaderNumbers } from "../headers.ts";
 import { accepted } from "../refusals.ts";
@@ -39,7 +41,12 @@ const NO_IDS = new Uint8Array(0);
  * answer are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
  * the client stalls (see drain-timeout.ts).
  */
-export function* readRange(store: StoreReader, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
+export function* readRange(
+  store: StoreReader,
+  request: RangeRequest,
+  headerAt: HeaderAt,
+  member?: Pick<Member, "compactionUrgency">,
+): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
   if (isRefused(reading)) return reading;
   let isKept = false;
@@ -65,10 +72,14 @@ export function* readRange(store: StoreReader, request: RangeRequest, headerAt: 
       yield;
     }
     isKept = true;
+    const bytesAtStart = store.sizeBytes;
     return new Encoded(readAgain(reading, header), {
       length,
       release: () => reading.release(),
-      blocksCompaction: () => reading.at < store.compactRevision,
+      compactionWait() {
+        if (reading.at >= store.compactRevision) return "none";
+        return member?.compactionUrgency(store.sizeBytes - bytesAtStart) ?? "background";
+      },
     });
   } finally {
     if (!isKept) reading.release();

@@ -60,7 +60,7 @@ export function kvService(
       const request = rangeRequest(message);
       if (!message.serializable) await linearizeStore(member);
       const read = (store: StoreReader) =>
-        permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
+        permitted(readRange(store, request, headerAt, member), { member, call, accesses: readOf(request) });
       const answer = readStore(member, scheduler, read, call);
       return accepted(answer instanceof Promise ? await answer : answer);
     },
