@@ -95,12 +95,22 @@ groups:
         annotations:
           summary: "The keys of {{ $labels.instance }} exceed 80 % of the key memory limit."
 
-      # Every member reports every alarm.
+      # Equal volumes fill up at the same time. A large disk is exempt while a full store and its log would fit.
+      - alert: KeelsonDiskAlmostFull
+        expr: >-
+          keelson_disk_free_bytes{job=~".*keelson.*"} < 0.2 * keelson_disk_total_bytes
+          unless keelson_disk_free_bytes > 2 * (etcd_server_quota_backend_bytes > 0) + 256 * 1024 * 1024
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The data volume of {{ $labels.instance }} has less than 20 % free space."
+
+      # Every member reports every alarm, except for a full disk, which only the affected member reports.
       - alert: KeelsonNoSpace
         expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="NOSPACE"})
         labels: { severity: critical }
         annotations:
-          summary: "Member {{ $labels.server_id }} is out of space, so {{ $labels.job }} rejects writes."
+          summary: "Member {{ $labels.server_id }} of {{ $labels.job }} is out of space. If its disk is full, enlarge the volume. Otherwise, delete keys and compact, or raise the quota or memory limit."
 
       - alert: KeelsonCorrupt
         expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="CORRUPT"})

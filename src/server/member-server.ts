@@ -26,6 +26,7 @@ import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarni
 import { bootFileIn } from "./storage/boot-file.ts";
 import type { DataFiles } from "./storage/data-files.ts";
 import { nodeStorage } from "./storage/node-storage.ts";
+import { volumeSizeWarning } from "./storage/volume-size.ts";
 
 /** Lifecycle callbacks for the code that starts a member. Member ids are hexadecimal strings. */
 export interface ServerEvents {
@@ -52,6 +53,8 @@ export interface ServerEvents {
 }
 
 export interface StartOptions extends ClientSideOptions, Pick<MemberHost, "isSharedWithOlderRelease"> {
+  /** Overrides the size of new log segments. */
+  readonly segmentBytes?: number | undefined;
   readonly events: ServerEvents;
 }
 
@@ -87,6 +90,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     const opened = { ...clientSide, log, events, resources };
     events.starting?.((socket) => api.adopt(socket));
     await claimDirectory(config, opened);
+    await checkVolumeSize(config, log);
     const {
       peers,
       data: files,
@@ -95,7 +99,10 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       runtime: NODE_RUNTIME,
       access: security.peers,
       files: NODE_FILES,
-      adapters: nodeStorage((seconds) => monitoring.metrics.engineCommit.observe(seconds)),
+      adapters: {
+        ...nodeStorage((seconds) => monitoring.metrics.engineCommit.observe(seconds), log),
+        segmentBytes: options.segmentBytes,
+      },
       log,
       events: startEvents(config, opened),
       answerPage: (url) => monitoring.view?.answer(url),
@@ -140,6 +147,12 @@ async function claimDirectory(config: ServerConfig, { security, api, log, resour
   const ask = askBy({ ...security.peers, isNewcomer: true });
   const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
   await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });
+}
+
+async function checkVolumeSize(config: ServerConfig, log: Logger): Promise<void> {
+  if (config.skipsVolumeWarning === true) return;
+  const warning = await volumeSizeWarning(dataLayout(config).member, config.quotaBytes);
+  if (warning !== undefined) log.warn(warning);
 }
 
 function startEvents(config: ServerConfig, { monitoring, api, log, events }: Opened): StartEvents {

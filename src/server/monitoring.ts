@@ -5,6 +5,7 @@ import { CLUSTER_VERSION, ETCD_VERSION, type Method } from "../db/api/index.ts";
 import { idText, type MemberObserver, type ReplicatedMember } from "../db/member/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { dataLayout } from "./identity/index.ts";
+import { measureDisk } from "./metrics/disk-metrics.ts";
 import { MemberMetrics, type MemberSample } from "./metrics/member-metrics.ts";
 import { measureRepairs } from "./metrics/repair-metrics.ts";
 import type { Repairs } from "./metrics/repairs.ts";
@@ -53,6 +54,7 @@ export class Monitoring {
     const versions = { server: ETCD_VERSION, cluster: CLUSTER_VERSION, keelson: options.version };
     const metrics = new MemberMetrics({ ...options, versions });
     measureSecurity(metrics.registry, options.security);
+    measureDisk(metrics.registry, config.dataDir);
     measureRepairs(metrics.registry, dataLayout(config), () => this.#waitCause);
     this.metrics = metrics;
     this.#config = config;

@@ -15,7 +15,7 @@ import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
 import { isDiskFull, startError } from "./storage/errors.ts";
-import { reclaimDiskSpace } from "./storage/reclaim-space.ts";
+import { reclaimDiskSpace, reducedSegmentBytes } from "./storage/reclaim-space.ts";
 
 export interface RunOptions extends Pick<StartOptions, "isSharedWithOlderRelease"> {
   /** Ignored settings, for the log. */
@@ -62,8 +62,10 @@ export async function runServer(
 }
 
 async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  const hasRoom = config.compactionUnderPressure === "off" || (await reclaimDiskSpace(dataLayout(config), options.log));
-  return await startOrRead(config, options, { hasRoom });
+  if (config.compactionUnderPressure === "off") return await startOrRead(config, options, { hasRoom: true });
+  const layout = dataLayout(config);
+  const hasRoom = await reclaimDiskSpace(layout, options.log);
+  return await startOrRead(config, { ...options, segmentBytes: reducedSegmentBytes(layout) }, { hasRoom });
 }
 
 /**

@@ -188,6 +188,24 @@ tests:
             exp_annotations:
               summary: "The keys of a exceed 80 % of the key memory limit."
 
+  - name: a volume with 19 % free space, but not with 21 %, and not a large disk that has space for the quota
+    interval: 1m
+    input_series:
+      - { series: 'keelson_disk_free_bytes{job="keelson", instance="a"}', values: 21e7x5 19e7x5 }
+      - { series: 'keelson_disk_total_bytes{job="keelson", instance="a"}', values: 1e9x11 }
+      - { series: 'etcd_server_quota_backend_bytes{job="keelson", instance="a"}', values: 2e9x11 }
+      - { series: 'keelson_disk_free_bytes{job="keelson", instance="large"}', values: 1e11x11 }
+      - { series: 'keelson_disk_total_bytes{job="keelson", instance="large"}', values: 1e12x11 }
+      - { series: 'etcd_server_quota_backend_bytes{job="keelson", instance="large"}', values: 2e9x11 }
+    alert_rule_test:
+      - { alertname: KeelsonDiskAlmostFull, eval_time: 5m, exp_alerts: [] }
+      - alertname: KeelsonDiskAlmostFull
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "The data volume of a has less than 20 % free space."
+
   - name: one alert for the NOSPACE alarm that all members report
     interval: 1m
     input_series:
@@ -204,7 +222,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, server_id: b0, severity: critical }
             exp_annotations:
-              summary: "Member b0 is out of space, so keelson rejects writes."
+              summary: "Member b0 of keelson is out of space. If its disk is full, enlarge the volume. Otherwise, delete keys and compact, or raise the quota or memory limit."
 
   - name: the CORRUPT alarm, but not another
     interval: 1m

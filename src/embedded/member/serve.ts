@@ -72,6 +72,7 @@ function embeddedConfig(loaded: ServerConfig, { secrets }: Launch, { clientSocke
     security: { ...loaded.security, inMemory },
     isAlone: !hasPeerPort,
     carriesLeases: !hasPeerPort && !hasClientPort, // lease TTLs keep running while the member is down
+    skipsVolumeWarning: !hasPeerPort, // by default, a single embedded member rejects writes before its disk is full
     endsSpaceAlarm: true, // the member disarms its NOSPACE alarm once there is free space again
     growsFromOne: true, // a single-member cluster may grow when `cluster` lists further members
   };

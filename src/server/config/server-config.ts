@@ -32,6 +32,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly isTokenExplicit?: boolean;
   /** Leases run on while the member is down. Only for an embedded member without ports. */
   readonly carriesLeases?: boolean;
+  /** Suppresses the startup warning about a data volume that is too small for the quota. */
+  readonly skipsVolumeWarning?: boolean;
   /** --max-moved-aside. Undefined: all are kept. */
   readonly movedAsideMax?: number | undefined;
   readonly forceNewCluster: boolean;

@@ -1,28 +1,22 @@
 // The metrics of a member's repairs that outlast its process, and of its waits. They are served during the start, too.
 import { Gauge, type Registry } from "prom-client";
-import { isSystemError } from "../../base/index.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { type DataLayout, movedAsideBytes, recentRepairs } from "../identity/index.ts";
 import { type StepState, WAIT_CAUSES } from "../start/wait-reporter.ts";
+import { addFileGauge } from "./disk-metrics.ts";
 
 /** The files are read at each scrape. `waitCause` returns undefined while the member doesn't wait. */
 export function measureRepairs(registry: Registry, layout: DataLayout, waitCause: () => StepState["cause"]): void {
-  const fromFiles = (name: string, help: string, read: () => Promise<number>): void => {
-    const gauge: Gauge = new Gauge({
-      name,
-      help,
-      registers: [registry],
-      collect: async () => gauge.set(await read().catch(unknownIfUnreadable)),
-    });
-  };
-  fromFiles(
-    "keelson_recent_repairs",
-    "Replacements of this member for damaged data in the last 24 hours.",
-    async () => recentRepairs(layout, Date.now(), NODE_FILES).length,
-  );
-  fromFiles("keelson_moved_aside_bytes", "Bytes of the directories that were moved aside.", () =>
-    movedAsideBytes(layout, NODE_FILES),
-  );
+  addFileGauge(registry, {
+    name: "keelson_recent_repairs",
+    help: "Replacements of this member for damaged data in the last 24 hours.",
+    read: () => recentRepairs(layout, Date.now(), NODE_FILES).length,
+  });
+  addFileGauge(registry, {
+    name: "keelson_moved_aside_bytes",
+    help: "Bytes of the directories that were moved aside.",
+    read: () => movedAsideBytes(layout, NODE_FILES),
+  });
   const waiting: Gauge = new Gauge({
     name: "keelson_member_waiting",
     help: "1 while the member takes no part in its cluster, and waits for this cause.",
@@ -32,10 +26,4 @@ export function measureRepairs(registry: Registry, layout: DataLayout, waitCause
       for (const cause of WAIT_CAUSES) waiting.set({ cause }, Number(cause === waitCause()));
     },
   });
-}
-
-/** A directory that can't be read must not fail the other metrics. */
-function unknownIfUnreadable(error: unknown): number {
-  if (isSystemError(error)) return Number.NaN;
-  throw error;
 }

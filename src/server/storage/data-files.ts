@@ -39,7 +39,7 @@ export interface StorageAdapters {
   /** See ReplicaStorage.capacityBytes. */
   readonly capacityBytes: number;
   /** Overrides the size of the log's files. */
-  readonly segmentBytes?: number;
+  readonly segmentBytes?: number | undefined;
   openLog(directory: string): LogFiles;
   openEngines(
     directory: string,

@@ -1,12 +1,16 @@
 // The storage adapters of a server: the log and the store in real files.
-import { DiskShell, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
+import { DiskShell, EngineDirectory, NodeDisk, OpenViews, replaceFile } from "../../db/adapters/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
 import type { StorageAdapters } from "./data-files.ts";
 import { requireFreeSpace } from "./errors.ts";
 
+const TRANSFERS_ABORTED =
+  "aborted the backups and snapshot transfers in progress, because they would have filled the disk; use a faster connection, reduce the write rate, or enlarge the volume";
+
 /** `onCommit` receives the time after which a commit to an engine became durable. */
-export function nodeStorage(onCommit: (seconds: number) => void): StorageAdapters {
+export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<EventLog, "warn">): StorageAdapters {
   return {
     scheduler: processHost.scheduler,
     capacityBytes: memoryBudget().capacityBytes,
@@ -20,7 +24,10 @@ export function nodeStorage(onCommit: (seconds: number) => void): StorageAdapter
         close: () => disk.close(),
       };
     },
-    openEngines: (directory, options) => new EngineDirectory(directory, { ...options, onCommit }),
+    openEngines(directory, options) {
+      const views = new OpenViews(({ message }) => log.warn({ reason: message }, TRANSFERS_ABORTED));
+      return new EngineDirectory(directory, { ...options, onCommit, views });
+    },
     requireFreeSpace,
     replaceFile,
   };

@@ -6,9 +6,16 @@ import path from "node:path";
 import { finish, isSystemError, messageOf } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
-import { COMMIT_BYTES, RESERVE_MIB } from "../../db/mvcc/index.ts";
+import { COMMIT_BYTES, RESERVE_BYTES } from "../../db/mvcc/index.ts";
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
-import { CorruptionError, IncompatibleError, StorageError, Wal, type Work } from "../../db/wal/index.ts";
+import {
+  CorruptionError,
+  type DiskOperation,
+  IncompatibleError,
+  StorageError,
+  Wal,
+  type Work,
+} from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { type DataLayout, lockData, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
@@ -18,16 +25,17 @@ const MIB = 1024 * 1024;
 /** The free space that a full-size log segment needs. */
 const FULL_SEGMENT_BYTES = 17 * MIB;
 const TIGHT_SEGMENT_BYTES = 64 * 1024;
+const REDUCED_SEGMENT_BYTES = 2 * MIB;
 /** An entry usually takes at most this multiple of its bytes in the store. */
 const STORED_FACTOR = 1.5;
 
 /**
- * Reclaims disk space if less than RESERVE_MIB is free. Returns false if the store still has no space for the unapplied
+ * Reclaims disk space if less than RESERVE_BYTES is free. Returns false if the store still has no space for the unapplied
  * log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error for the
  * startup to report.
  */
 export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
-  if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_MIB * MIB) return true;
+  if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_BYTES) return true;
   const bytesBefore = freeBytes(layout.store);
   await using resources = new AsyncDisposableStack();
   try {
@@ -44,6 +52,14 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
     log.warn({ error: messageOf(error) }, "the disk is nearly full, and no room could be won");
     return true;
   }
+}
+
+/**
+ * Returns a smaller segment size for this process if the log's disk is nearly full. A full-size segment would take the
+ * reclaimed space before a compaction can use it.
+ */
+export function reducedSegmentBytes({ wal }: DataLayout): number | undefined {
+  return existsSync(wal) && freeBytes(wal) < RESERVE_BYTES ? REDUCED_SEGMENT_BYTES : undefined;
 }
 
 /** Deletes temporary files, and trims the store and the log. Returns the free bytes that the unapplied entries need. */
@@ -66,7 +82,8 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const { capacityBytes } = memoryBudget();
   const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
   if (isTight) cutPadding(layout.wal, wal, repairs);
-  await disk.perform(repairs);
+  const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + MIB;
+  await disk.perform(doesCopyFit ? repairs : withoutCopy(repairs, wal.tail.name));
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
   const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
   const bytes = unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
@@ -83,4 +100,18 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
 function cutPadding(directory: string, { tail }: Wal, repairs: Work): void {
   const isCopied = [...repairs.operations].some((each) => each.type === "rename" && each.to === tail.name);
   if (isCopied || !tail.isOnlySegment) truncateSync(path.join(directory, tail.name), tail.bytes);
+}
+
+/**
+ * Changes the repairs to overwrite `segment` with its own content, instead of copying it. That also forces every page to
+ * the disk. `cutPadding` must have removed the torn tail.
+ */
+function withoutCopy(repairs: Work, segment: string): Work {
+  const copy = `${segment}.new`;
+  const operations = [...repairs.operations].flatMap((operation): readonly DiskOperation[] => {
+    if (operation.type === "rename") return operation.from === copy ? [] : [operation];
+    if (operation.type === "sync-directory" || operation.name !== copy) return [operation];
+    return operation.type === "write" || operation.type === "sync" ? [{ ...operation, name: segment }] : [];
+  });
+  return { ...repairs, operations };
 }

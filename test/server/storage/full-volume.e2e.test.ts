@@ -3,13 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, PrivateVolume, withoutVolumes as skip } from "../../support/private-volume.ts";
-import { postToGateway } from "../../support/wire/gateway.ts";
 import { CheckedMember } from "./checked-member.ts";
 
 const UNDER_PRESSURE = "--auto-compaction-under-pressure";
 /** A value of 4,200 bytes is the worst case, because it occupies a whole 8 KiB page. */
 const VALUE_SIZES = [300, 4200, 500_000];
-const PROBE = { key: btoa("probe") };
 const UNTIL_FULL = Number.POSITIVE_INFINITY;
 
 async function assertAcceptsWrites(member: CheckedMember): Promise<void> {
@@ -59,30 +57,15 @@ for (const valueBytes of VALUE_SIZES) {
     await assertAcceptsWrites(member);
   });
 
-  for (const event of ["a crash", "the backup"])
-    test(`compacting ${valueBytes}-byte values during a stalled backup leaves space to recover after ${event}`, {
-      skip,
-    }, async () => {
-      await using volume = await PrivateVolume.create(128);
-      await using member = await CheckedMember.start({ volume, flags: [UNDER_PRESSURE] });
-      await member.write(4 * MIB, overwrites);
-      const backup = await member.stallBackup();
-      let hasEnded = false;
-      // All writes can succeed if an automatic defragmentation replaces the file in time.
-      void member
-        .write(128 * MIB, overwrites)
-        .catch(() => undefined)
-        .then(() => {
-          hasEnded = true;
-        });
-      // The client retries a write that is waiting for a compaction, whereas the gateway reports the error.
-      const isRejected = async (): Promise<boolean> =>
-        /too many requests/.test(await postToGateway(member.process, "kv/put", PROBE));
-      await eventually("the writes have ended or are rejected", () => hasEnded || isRejected());
-      assert.ok(member.process.isRunning);
-      member.reconnect(); // stops the writers
-      if (event === "a crash") await member.restart();
-      else backup.cancel();
-      await assertAcceptsWrites(member);
-    });
+  test(`overwriting ${valueBytes}-byte values continues during a stalled backup, and after a crash`, {
+    skip,
+  }, async () => {
+    await using volume = await PrivateVolume.create(128);
+    await using member = await CheckedMember.start({ volume, flags: [UNDER_PRESSURE] });
+    await member.write(4 * MIB, overwrites);
+    await member.stallBackup();
+    await member.write(128 * MIB, overwrites);
+    await member.restart();
+    await assertAcceptsWrites(member);
+  });
 }
