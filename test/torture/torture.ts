@@ -5,7 +5,9 @@
 //                                     [--secure] [--loopback] [--verbose]
 //        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 //        node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
+//        node test/torture/torture.ts --endurance [--minutes 40] [--release DIR] [--seed 1]
 //        node test/torture/torture.ts --availability [--product keelson] [--only WORDS] [--small]
+import path from "node:path";
 import { parseArgs } from "node:util";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
@@ -17,6 +19,7 @@ import { compareProducts, faultsNamed } from "./network/comparison.ts";
 import { whyNoHosts } from "./network/impairments.ts";
 import { type TortureOptions, torture } from "./run.ts";
 import { summary } from "./summary.ts";
+import { endurance, enduranceSummary } from "./year/endurance/run.ts";
 import { eventsNamed, year, yearSummary } from "./year/run.ts";
 
 const TORTURE_FLAGS = {
@@ -37,6 +40,7 @@ const COMPARISON_FLAGS = {
 /** A year of 30 minutes has a quota of 15 MiB, so that the rate of writes doesn't depend on the duration. */
 const QUOTA_BYTES_PER_MINUTE = 512 * 1024;
 const QUOTA_BYTES_MIN = 1024 * 1024;
+const ENDURANCE_QUOTA_BYTES = 64 * 1024 * 1024;
 
 const { values } = parseArgs({
   options: {
@@ -44,6 +48,8 @@ const { values } = parseArgs({
     ...COMPARISON_FLAGS,
     compare: { type: "boolean", default: false },
     year: { type: "boolean" },
+    endurance: { type: "boolean" },
+    release: { type: "string" },
     availability: { type: "boolean" },
     small: { type: "boolean" },
     minutes: { type: "string" },
@@ -55,7 +61,8 @@ const { values } = parseArgs({
 const began = performance.now();
 const seed = positive("seed", values.seed);
 let faults = 0;
-if (values.year !== true) refuse(["minutes"], "without --year");
+if (values.year !== true && values.endurance !== true) refuse(["minutes"], "without --year or --endurance");
+if (values.endurance !== true) refuse(["release"], "without --endurance");
 if (values.availability !== true) refuse(["small"], "without --availability");
 const { text, violations } = await run();
 process.stdout.write(`${text}\n`);
@@ -63,6 +70,7 @@ if (violations.length > 0) process.exitCode = 1;
 
 function run(): ReturnType<typeof compareProducts> {
   if (values.compare) return runComparison();
+  if (values.endurance) return runEndurance();
   if (values.year) return runYear();
   if (values.availability) return runAvailabilityCases();
   return runTorture();
@@ -90,7 +98,7 @@ async function runTorture(): ReturnType<typeof compareProducts> {
 }
 
 function runComparison(): ReturnType<typeof compareProducts> {
-  refuse([...Object.keys(TORTURE_FLAGS), "year", "availability"], "with --compare");
+  refuse([...Object.keys(TORTURE_FLAGS), "year", "endurance", "availability"], "with --compare");
   const { only = "" } = values;
   const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "3")];
   if (faultsNamed(only).length === 0)
@@ -113,6 +121,17 @@ async function runYear(): ReturnType<typeof compareProducts> {
   const options = { seed, seconds: 60 * minutes, quotaBytes, events };
   const result = await year(options, onProgress);
   return { text: yearSummary(result, options), violations: result.violations };
+}
+
+async function runEndurance(): ReturnType<typeof compareProducts> {
+  refuse([...Object.keys({ ...TORTURE_FLAGS, ...COMPARISON_FLAGS }), "year", "availability"], "with --endurance");
+  const lack = skipWithoutNamespaces();
+  if (lack !== false) fail(`--endurance ${lack}`);
+  const seconds = 60 * positive("minutes", values.minutes ?? "40");
+  const checkout = values.release === undefined ? undefined : path.resolve(values.release);
+  const options = { seed, seconds, quotaBytes: ENDURANCE_QUOTA_BYTES, checkout };
+  const result = await endurance(options, onProgress);
+  return { text: enduranceSummary(result, options), violations: result.violations };
 }
 
 async function runAvailabilityCases(): ReturnType<typeof compareProducts> {
@@ -141,7 +160,7 @@ function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | u
 
 function onProgress(line: string): void {
   faults++;
-  if (values.verbose || values.year || values.availability || faults % 20 === 0) {
+  if (values.verbose || values.year || values.endurance || values.availability || faults % 20 === 0) {
     process.stderr.write(`${((performance.now() - began) / 1000).toFixed(1)} s, fault ${faults}: ${line}\n`);
   }
 }

@@ -25,9 +25,14 @@ export interface Level {
 
 export function measure(pods: readonly Pod[]): Level {
   return {
-    memory: Math.max(...pods.map(({ pid }) => anonymousBytes(pid))),
+    memory: largestMemory(pods),
     disk: Math.max(...pods.map(({ dataDir }) => bytesBelow(path.join(dataDir, "member")))),
   };
+}
+
+/** The anonymous memory of the member that uses the most. */
+export function largestMemory(pods: readonly Pod[]): number {
+  return Math.max(...pods.map(({ pid }) => anonymousBytes(pid)));
 }
 
 /** The directories that repairs have moved aside, on all volumes. */
@@ -38,9 +43,13 @@ export function bytesAside(pods: readonly Pod[]): number {
 
 /** The medians of the three thirds of a run, and its maximum. The first third warms up. */
 export function trendOf(samples: readonly number[]): { readonly thirds: readonly number[]; readonly max: number } {
-  const third = Math.ceil(samples.length / 3);
-  const thirds = [0, 1, 2].map((at) => median(samples.slice(at * third, (at + 1) * third)) ?? 0);
+  const thirds = thirdsOf(samples).map((third) => median(third) ?? 0);
   return { thirds, max: Math.max(0, ...samples) };
+}
+
+export function thirdsOf<Sample>(samples: readonly Sample[]): readonly (readonly Sample[])[] {
+  const length = Math.ceil(samples.length / 3);
+  return [0, 1, 2].map((index) => samples.slice(index * length, (index + 1) * length));
 }
 
 export function levelViolations(levels: readonly Level[], quotaBytes: number): readonly string[] {

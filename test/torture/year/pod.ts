@@ -19,7 +19,15 @@ export const CHART_FLAGS = [
   "--auto-compaction-under-pressure=if-new",
 ];
 
-export interface PodOptions {
+export interface MachineOptions {
+  readonly volumeBytes?: number;
+  /** Default: true. */
+  readonly hasMemoryLimit?: boolean;
+  /** The built checkout of a release to run. Default: this repository. */
+  readonly checkout?: string | undefined;
+}
+
+export interface PodOptions extends MachineOptions {
   readonly name: string;
   /** Stands for a machine's address. */
   readonly slot: number;
@@ -33,7 +41,9 @@ export interface PodOptions {
 
 /** The fields of the gateway's responses that the year reads. Numbers and bytes are texts. */
 export interface GatewayResponse {
-  readonly header: { readonly cluster_id: string; readonly member_id: string; readonly raft_term: string };
+  readonly header: Readonly<Record<"cluster_id" | "member_id" | "raft_term" | "revision", string>>;
+  readonly hash?: number;
+  readonly compact_revision?: string;
   readonly leader?: string;
   readonly count?: string;
   readonly kvs?: readonly { readonly value: string }[];
@@ -64,7 +74,7 @@ export class Pod implements AsyncDisposable {
     this.dataDir = options.dataDir;
     this.#options = options;
     this.#process = this.#define([]);
-    this.volume = new Volume(this.dataDir);
+    this.volume = new Volume(this.dataDir, options.volumeBytes);
     this.layout = dataLayout({ dataDir: this.dataDir, walDir: undefined });
   }
 
@@ -189,8 +199,10 @@ export class Pod implements AsyncDisposable {
       ...this.#options.flags,
       ...this.extraFlags,
     ];
-    const { logFile } = this.#options;
-    const defined = new MemberProcess({ product: "keelson", name, clientUrl, flags, logFile, prefix: MEMORY_LIMIT });
+    const { logFile, checkout, hasMemoryLimit = true } = this.#options;
+    const prefix = hasMemoryLimit ? MEMORY_LIMIT : [];
+    const defined = new MemberProcess({ product: "keelson", name, clientUrl, flags, logFile, prefix });
+    defined.checkout = checkout;
     defined.reportsExit = false;
     return defined;
   }

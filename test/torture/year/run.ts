@@ -42,7 +42,9 @@ export interface YearResult {
   readonly logDirectory?: string;
 }
 
-type OnProgress = (line: string) => void;
+type Verdict = Pick<YearResult, "violations" | "logDirectory">;
+
+export type OnProgress = (line: string) => void;
 
 /** The events whose name contains one of the comma-separated `words`. */
 export function eventsNamed(words: string): readonly string[] {
@@ -50,9 +52,16 @@ export function eventsNamed(words: string): readonly string[] {
 }
 
 /** Runs in namespaces of its own. The members' logs of a run that fails are kept. */
-export async function year(options: YearOptions, onProgress: OnProgress = () => {}): Promise<YearResult> {
+export function year(options: YearOptions, onProgress: OnProgress = () => {}): Promise<YearResult> {
+  return withLogDirectory((logDirectory) => yearOnHub({ ...options, logDirectory }, onProgress));
+}
+
+/** Gives `run` a directory for the members' logs, and keeps it only if there are violations. */
+export async function withLogDirectory<Result extends Verdict>(
+  run: (directory: string) => Promise<Result>,
+): Promise<Result> {
   const logDirectory = mkdtempSync(path.join(tmpdir(), "keelson-year-"));
-  const result = await yearOnHub({ ...options, logDirectory }, onProgress);
+  const result = await run(logDirectory);
   if (result.violations.length > 0) return { ...result, logDirectory };
   rmSync(logDirectory, { recursive: true });
   return result;
@@ -115,7 +124,7 @@ async function playYear(
  * Since the last call, members may have exited or been replaced, and writes may have met NOSPACE, only if `event`
  * causes that. Otherwise a repair would hide a bug that damages the files.
  */
-function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
+export function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
   const names = replaced.splice(0);
   if (names.length > (event?.causesReplacement ? 1 : 0)) violations.add(`${when}, ${names} got a new id`);
   for (const { name, exits } of pods) {
@@ -128,7 +137,7 @@ function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: s
 }
 
 export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOptions): string {
-  const { seconds, writtenBytes, played, levels, violations } = result;
+  const { seconds, writtenBytes, played, levels } = result;
   const names = [...new Set(played.map(({ name }) => name))].sort();
   const timesOf = (name: string): string =>
     played.flatMap((event) => (event.name === name ? `${event.seconds.toFixed(1)} s` : [])).join(", ");
@@ -146,8 +155,14 @@ export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOption
     levelOf("memory"),
     levelOf("disk"),
     `moved aside by repairs: ${inMib(result.bytesAside)}`,
-    ...violations.map((text) => `VIOLATION ${text}`),
-    ...(result.logDirectory === undefined ? [] : [`logs: ${result.logDirectory}`]),
-    `violations: ${violations.length}`,
+    ...violationLines(result),
   ].join("\n");
+}
+
+export function violationLines({ violations, logDirectory }: Verdict): readonly string[] {
+  return [
+    ...violations.map((text) => `VIOLATION ${text}`),
+    ...(logDirectory === undefined ? [] : [`logs: ${logDirectory}`]),
+    `violations: ${violations.length}`,
+  ];
 }

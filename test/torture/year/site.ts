@@ -7,7 +7,7 @@ import { Prng } from "../../../src/base/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { base64, CHART_FLAGS, Pod, type PodOptions } from "./pod.ts";
+import { base64, CHART_FLAGS, type MachineOptions, Pod, type PodOptions } from "./pod.ts";
 import { Service } from "./service.ts";
 import { Writers } from "./writers.ts";
 
@@ -23,6 +23,9 @@ export interface SiteOptions {
   readonly quotaBytes: number;
   readonly bytesPerSecond: number;
   readonly logDirectory: string;
+  readonly machine?: MachineOptions;
+  /** Additional flags for every member. */
+  readonly flags?: readonly string[];
 }
 
 export class Site implements AsyncDisposable {
@@ -41,17 +44,18 @@ export class Site implements AsyncDisposable {
   /** The commands that a person had to run. */
   readonly commands: string[] = [];
   readonly #memberIds = new Set<string>();
-  readonly #logDirectory: string;
+  readonly #options: SiteOptions;
   readonly #stopping = new AbortController();
   readonly #running: Promise<unknown>;
   #slots = 0;
   #volumes = 0;
   #keptKeys = 0;
 
-  constructor({ seed, quotaBytes, bytesPerSecond, logDirectory }: SiteOptions) {
+  constructor(options: SiteOptions) {
+    const { seed, quotaBytes, bytesPerSecond } = options;
     this.random = new Prng(seed);
     this.quotaBytes = quotaBytes;
-    this.#logDirectory = logDirectory;
+    this.#options = options;
     writeFileSync(path.join(this.directory, "secret"), randomBytes(32).toString("hex"), { mode: 0o600 });
     this.writers = new Writers(this.service, bytesPerSecond, (text) => this.violations.add(text));
     this.pods = Array.from({ length: SIZE }, () => this.createMember());
@@ -72,6 +76,7 @@ export class Site implements AsyncDisposable {
 
   /** A pod with production's flags and secret. */
   createPod(options: Pick<PodOptions, "name" | "slot" | "seeds">): Pod {
+    const { logDirectory, machine, flags: extraFlags = [] } = this.#options;
     const volume = `${options.name}-${++this.#volumes}`;
     const flags = [
       ...CHART_FLAGS,
@@ -80,9 +85,10 @@ export class Site implements AsyncDisposable {
       `--cluster-size=${SIZE}`,
       "--initial-cluster-token=production",
       "--max-moved-aside=1",
+      ...extraFlags,
     ];
-    const [dataDir, logFile] = [path.join(this.directory, volume), path.join(this.#logDirectory, `${volume}.log`)];
-    return new Pod({ ...options, flags, dataDir, logFile });
+    const [dataDir, logFile] = [path.join(this.directory, volume), path.join(logDirectory, `${volume}.log`)];
+    return new Pod({ ...options, ...machine, flags, dataDir, logFile });
   }
 
   async startUntilAlive(pod: Pod): Promise<void> {

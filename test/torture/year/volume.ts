@@ -2,26 +2,32 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, statfsSync } from "node:fs";
 
-const SIZE = "size=2g";
+const DEFAULT_BYTES = 2 * 1024 ** 3;
 
 export class Volume implements Disposable {
   readonly directory: string;
+  readonly #bytes: number;
 
   /** Creates the mount point `directory`. */
-  constructor(directory: string) {
+  constructor(directory: string, bytes = DEFAULT_BYTES) {
+    this.#bytes = bytes;
     this.directory = directory;
     mkdirSync(directory, { recursive: true });
-    execFileSync("mount", ["-t", "tmpfs", "-o", SIZE, "tmpfs", directory]);
+    execFileSync("mount", ["-t", "tmpfs", "-o", `size=${bytes}`, "tmpfs", directory]);
+  }
+
+  get usedBytes(): number {
+    const { blocks, bfree, bsize } = statfsSync(this.directory);
+    return (blocks - bfree) * bsize;
   }
 
   /** Shrinks it to its files. Repeat it: it fails if they grow meanwhile, and the member may delete some. */
   fill(): void {
-    const { blocks, bfree, bsize } = statfsSync(this.directory);
-    spawnSync("mount", ["-o", `remount,size=${(blocks - bfree) * bsize}`, this.directory]);
+    spawnSync("mount", ["-o", `remount,size=${this.usedBytes}`, this.directory]);
   }
 
   free(): void {
-    execFileSync("mount", ["-o", `remount,${SIZE}`, this.directory]);
+    execFileSync("mount", ["-o", `remount,size=${this.#bytes}`, this.directory]);
   }
 
   /** Leaves the bare mount point, until `mount`. The files are kept. */

@@ -1,0 +1,103 @@
+// The maintenance tasks and faults of the endurance test. They run while the load continues.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../../../src/base/index.ts";
+import { Client } from "../../../../src/client/index.ts";
+import { runKeelson } from "../../../support/run-program.ts";
+import type { Pod } from "../pod.ts";
+import type { Site } from "../site.ts";
+
+const SLOW_LINK_RATE = "2mbit";
+/** The slow backup reads 32 KiB at this interval. */
+const SLOW_READ_MS = 250;
+const TIMEOUT = "--command-timeout=120s";
+
+export interface Scene {
+  readonly site: Site;
+  /** Resolves when the load has written this multiple of a volume's size. */
+  written(volumes: number): Promise<void>;
+}
+
+/** Each event resolves with its outcome, for the report. */
+export const ENDURANCE_EVENTS: Readonly<Record<string, (scene: Scene) => Promise<string>>> = {
+  backup,
+  "slow backup": slowBackup,
+  "slow follower": slowFollower,
+  defragmentation: defragment,
+  "kill -9": kill,
+};
+
+async function backup({ site }: Scene): Promise<string> {
+  const command = ["snapshot", "save", path.join(site.directory, "backup.db")];
+  return await maintain(site.random.pick(site.pods), command, /the backup was aborted/);
+}
+
+async function defragment({ site }: Scene): Promise<string> {
+  return await maintain(site.random.pick(site.pods), ["defrag"], /not enough free space/);
+}
+
+/** At full speed, the load writes a volume within seconds, so even a fast task may run out of space. */
+async function maintain(pod: Pod, command: readonly string[], noSpace: RegExp): Promise<string> {
+  const { status, stderr } = await runKeelson([...command, TIMEOUT, `--endpoints=${pod.clientUrl}`]);
+  if (status === 0) return "finished";
+  assert.match(stderr, noSpace);
+  return "aborted";
+}
+
+async function slowBackup({ site, written }: Scene): Promise<string> {
+  await using client = new Client(site.random.pick(site.pods).clientUrl);
+  let isSlow = true;
+  const download = async (): Promise<string> => {
+    for await (const _ of client.maintenance.snapshot()) if (isSlow) await delay(SLOW_READ_MS);
+    return "finished";
+  };
+  const downloaded = download().catch(messageOf);
+  await written(1);
+  isSlow = false;
+  const outcome = await downloaded;
+  if (outcome === "finished") return outcome;
+  assert.match(outcome, /the backup was aborted/);
+  return "aborted";
+}
+
+/** The follower falls behind until it needs a snapshot, which is then just as slow. */
+async function slowFollower({ site, written }: Scene): Promise<string> {
+  const [, follower] = await site.roles();
+  const countTransfers = (): number => countLogLines(site.pods, "started sending a snapshot");
+  const transfersBefore = countTransfers();
+  const abortsBefore = countLogLines(site.pods, "would have filled the disk");
+  using _link = throttle(follower);
+  await written(0.25); // the leader's log is limited to a quarter of the free space
+  await site.until("the leader sends a snapshot", () => countTransfers() > transfersBefore);
+  await written(1);
+  return countLogLines(site.pods, "would have filled the disk") > abortsBefore ? "transfer aborted" : "no abort needed";
+}
+
+/** The first member is never killed, because a restart would hide a memory leak. */
+async function kill({ site }: Scene): Promise<string> {
+  const pod = site.random.pick(site.pods.slice(1));
+  await site.stop(pod, "SIGKILL");
+  await site.startUntilAlive(pod);
+  return "restarted";
+}
+
+function countLogLines(pods: readonly Pod[], text: string): number {
+  return pods.flatMap(({ log }) => log.split("\n")).filter((line) => line.includes(text)).length;
+}
+
+/** Limits the traffic from its peers to a member. The loopback interface belongs to the test's network namespace. */
+function throttle({ pid, clientUrl }: Pod): Disposable {
+  // Peers also send over the connections that the member has opened, so its listening port is not enough.
+  const sockets = execFileSync("ss", ["-tanpH"], { encoding: "utf8" }).split("\n");
+  const ports = new Set(
+    sockets.filter((line) => line.includes(`pid=${pid},`)).map((line) => /:(\d+) /.exec(line)?.[1]),
+  );
+  ports.delete(new URL(clientUrl).port);
+  const tc = (command: string): void => void execFileSync("tc", command.split(" "));
+  tc("qdisc add dev lo root handle 1: htb");
+  tc(`class add dev lo parent 1: classid 1:1 htb rate ${SLOW_LINK_RATE}`);
+  for (const port of ports) tc(`filter add dev lo parent 1: protocol ip u32 match ip dport ${port} 0xffff flowid 1:1`);
+  return { [Symbol.dispose]: () => tc("qdisc del dev lo root") };
+}
