@@ -36,6 +36,16 @@ export function createApi(member: Member, context: ApiContext, accessed?: (event
     ...electionService(member, context.host),
     ...healthService(),
   ];
+  return guardMethods(methods, member, context, accessed);
+}
+
+/** Puts the access log, admission control and authorization in front of the handlers. */
+export function guardMethods(
+  methods: readonly BoundMethod[],
+  member: Member,
+  context: ApiContext,
+  accessed?: (event: AccessEvent) => void,
+): Api {
   const requireLeader = new RequireLeader(member, context);
   const outageGuard = new OutageGuard(member, { requireLeader, clock: context.host.clock });
   const served = admitted(methods, member, { requireLeader, clock: context.host.clock })

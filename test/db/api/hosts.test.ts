@@ -12,50 +12,15 @@ import {
   type MessageInitShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import type { Clock, Steps, Timer } from "../../../src/base/index.ts";
+import type { Steps } from "../../../src/base/index.ts";
 import { type ApiHost, createApiHost, GrpcServer } from "../../../src/db/api/index.ts";
 import { Auth, KV, Lease } from "../../../src/protocol/etcd/proto/index.ts";
 import { PREFIX_BYTES, prefixOf } from "../../../src/protocol/http2/index.ts";
 import { streamPair } from "../../support/memory/stream-pair.ts";
+import { ManualClock } from "./manual-clock.ts";
 import { serveLeader, serveRestarted } from "./member-states.ts";
 
 const KEY = { key: Buffer.from("key") };
-
-/** A clock whose time passes only in `pass`, and whose turns can be paused. */
-class ManualClock implements Clock {
-  readonly timers = new Set<{ readonly atMs: number; readonly act: () => void }>();
-  private nowMs = 0;
-  private deferred: (() => void)[] | undefined;
-
-  now = (): number => this.nowMs;
-  wallMs = (): number => 1_000_000 + this.nowMs;
-  every = (): Timer => assert.fail("only watchers start an interval");
-
-  after(ms: number, act: () => void): Timer {
-    const timer = { atMs: this.nowMs + ms, act };
-    this.timers.add(timer);
-    return { cancel: () => void this.timers.delete(timer) };
-  }
-
-  nextTurn(act: () => void): void {
-    setImmediate(() => (this.deferred === undefined ? act() : this.deferred.push(act)));
-  }
-
-  pass(ms: number): void {
-    this.nowMs += ms;
-    for (const timer of this.timers) if (timer.atMs <= this.nowMs && this.timers.delete(timer)) timer.act();
-  }
-
-  /** Returns the function that resumes. */
-  pause(): () => void {
-    const deferred: (() => void)[] = [];
-    this.deferred = deferred;
-    return () => {
-      this.deferred = undefined;
-      for (const act of deferred) act();
-    };
-  }
-}
 
 async function start(t: TestContext, given: Partial<ApiHost> = {}, starting = serveLeader()) {
   const served = await starting;
