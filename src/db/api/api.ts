@@ -1,10 +1,9 @@
 // The API of a member: all services, independent of the transport.
 import { type AccessEvent, recorded } from "./access/access-log.ts";
 import { authorized } from "./access/authorization.ts";
-import { admitted, RequireLeader } from "./admission.ts";
+import { Admission } from "./admission.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
-import { OutageGuard } from "./outage-guard.ts";
 import type { BoundMethod } from "./service.ts";
 import { authService } from "./services/auth-service.ts";
 import { clusterService } from "./services/cluster-service.ts";
@@ -46,17 +45,15 @@ export function guardMethods(
   context: ApiContext,
   accessed?: (event: AccessEvent) => void,
 ): Api {
-  const requireLeader = new RequireLeader(member, context);
-  const outageGuard = new OutageGuard(member, { requireLeader, clock: context.host.clock });
-  const served = admitted(methods, member, { requireLeader, clock: context.host.clock })
+  const admission = new Admission(member, context);
+  // A call passes through these wrappers from the last to the first.
+  const served = methods
+    .map((method) => admission.guard(method, "authorized"))
     .map((method) => authorized(method, { member, ...context }))
-    .map((method) => outageGuard.guard(method))
+    .map((method) => admission.guard(method, "arrived"))
     .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
   return {
     methods: new Map(served.map((method) => [method.path, method])),
-    close() {
-      outageGuard.close();
-      requireLeader.close();
-    },
+    close: () => admission.close(),
   };
 }

@@ -1,9 +1,8 @@
 // The etcd v3 API of a member.
 //
 // A request passes through three layers. A transport (grpc/, gateway/, http/) decodes it and finds its method.
-// Middleware records it, rejects it during an outage (outage-guard.ts), and performs authorization (access/) and
-// admission control (admission.ts). A handler (services/) then reads the store or submits a command, through the Member
-// interface.
+// Middleware records it, and performs admission control (admission.ts) and authorization (access/). A handler
+// (services/) then reads the store or submits a command, through the Member interface.
 export { type AccessEvent, routeEvent } from "./access/access-log.ts";
 export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts";
 export { reserveBcrypt } from "./access/bcrypt-threads.ts";

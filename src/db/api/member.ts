@@ -33,7 +33,12 @@ export interface Outage {
 
 export interface MemberAvailability {
   readonly outage: Outage | undefined;
-  /** Calls `listener` whenever `outage` changes. Returns a function that removes the listener. */
+  /**
+   * Whether the member has been up to date at some time since it started. This can be false without an outage, for
+   * example if the member lost its leader while it was catching up.
+   */
+  readonly hasCaughtUp: boolean;
+  /** Calls `listener` whenever one of these fields changes. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
 

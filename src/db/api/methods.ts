@@ -1,4 +1,4 @@
-// All methods of the API, without their handlers.
+// All methods of the API and their properties, in one table. A service with a missing method doesn't compile.
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import {
   Auth,
@@ -13,32 +13,155 @@ import {
   Tokens,
   Watch,
 } from "../../protocol/etcd/proto/index.ts";
+import type { Outage } from "./member.ts";
 import type { BoundMethod } from "./service.ts";
 
 export type Method = Pick<BoundMethod, "path" | "service" | "name" | "kind">;
 
-export const SERVICES: readonly DescService[] = [
-  KV,
-  Watch,
-  Lease,
-  Cluster,
-  Maintenance,
-  Auth,
-  Lock,
-  Election,
-  Health,
-  Tokens,
-  Counters,
+export type AuthRequirement =
+  | "nothing"
+  /** A signed-in user. Permissions for keys are checked where they are read or written: see Call.principal. */
+  | "user"
+  /**
+   * A signed-in user, or any valid certificate, even one that names no user. As in etcd, health checks and monitoring
+   * can use any certificate.
+   */
+  | "user or certificate"
+  /** The role root. */
+  | "root"
+  /**
+   * The role root; without a majority, by this member's own state. The call concerns only this member, and may be
+   * needed to rescue its data.
+   */
+  | "root of this member";
+
+type Outages = readonly Outage["cause"][];
+
+interface Row {
+  readonly auth: AuthRequirement;
+  /**
+   * How clients retry the method, which determines the errors that a member may reject it with (rejection.ts):
+   *
+   *   read             after any UNAVAILABLE error, so the text may explain the outage
+   *   write            only after certain exact texts; this is the safe choice for any unary method
+   *   watch            like a read, except after "no leader"
+   *   authentication   like a write in etcd's Go client, and like a read in other clients
+   *   never            not at all in etcd's Go client, and like a read in other clients
+   */
+  readonly retry: "read" | "write" | "watch" | "authentication" | "never";
+  /** The outages during which a member still serves the method. Serializable reads use LOCAL_DATA instead. */
+  readonly servedDuring: Outages;
+  /** Set for the methods that a learner serves, which are the same as in etcd. */
+  readonly onLearner?: "always" | "if serializable";
+}
+
+export interface MethodProperties extends Method, Row {
+  readonly descriptor: DescMethod;
+}
+
+const RESTART: Outages = ["no-leader-yet", "catching-up"];
+/** A member that isn't replicating stays outdated although it has a leader, so its data would be misleading. */
+export const LOCAL_DATA: Outages = [...RESTART, "disk-hung", "disk-full"];
+const ANY_STATE: Outages = [...LOCAL_DATA, "not-replicating"];
+const PROBE: Row = { auth: "nothing", retry: "read", servedDuring: ANY_STATE, onLearner: "always" };
+
+export const METHODS: readonly MethodProperties[] = [
+  ...rowsOf(KV, {
+    range: { auth: "user", retry: "read", servedDuring: [], onLearner: "if serializable" },
+    rangeStream: { auth: "user", retry: "never", servedDuring: [] },
+    put: { auth: "user", retry: "write", servedDuring: [] },
+    deleteRange: { auth: "user", retry: "write", servedDuring: [] },
+    txn: { auth: "user", retry: "write", servedDuring: [] },
+    compact: { auth: "user", retry: "write", servedDuring: [] },
+  }),
+  // Each watcher is checked when it is created, and a refusal is a response on the stream.
+  ...rowsOf(Watch, { watch: { auth: "nothing", retry: "watch", servedDuring: [] } }),
+  ...rowsOf(Lease, {
+    leaseGrant: { auth: "user", retry: "write", servedDuring: [] },
+    leaseRevoke: { auth: "user", retry: "write", servedDuring: [] },
+    leaseKeepAlive: { auth: "user", retry: "read", servedDuring: [...RESTART, "disk-hung"] },
+    leaseTimeToLive: { auth: "user", retry: "write", servedDuring: [] },
+    leaseLeases: { auth: "user", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Cluster, {
+    memberAdd: { auth: "root", retry: "write", servedDuring: [] },
+    memberRemove: { auth: "root", retry: "write", servedDuring: [] },
+    memberUpdate: { auth: "root", retry: "write", servedDuring: [] },
+    memberList: { auth: "user or certificate", retry: "read", servedDuring: LOCAL_DATA },
+    memberPromote: { auth: "root", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Maintenance, {
+    // For reading alarms; changing them needs root.
+    alarm: { auth: "user or certificate", retry: "write", servedDuring: [] },
+    status: { auth: "user or certificate", retry: "read", servedDuring: ANY_STATE, onLearner: "always" },
+    defragment: { auth: "root of this member", retry: "write", servedDuring: [...RESTART, "disk-full"] },
+    hash: { auth: "root of this member", retry: "write", servedDuring: ANY_STATE },
+    hashKV: { auth: "root of this member", retry: "write", servedDuring: ANY_STATE },
+    snapshot: { auth: "root of this member", retry: "read", servedDuring: LOCAL_DATA, onLearner: "always" },
+    moveLeader: { auth: "root", retry: "write", servedDuring: [...RESTART, "disk-hung"] },
+    downgrade: { auth: "root", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Auth, {
+    authEnable: { auth: "root", retry: "write", servedDuring: [] },
+    authDisable: { auth: "root", retry: "write", servedDuring: [] },
+    // Lets a client find out whether it must sign in.
+    authStatus: { auth: "nothing", retry: "write", servedDuring: [] },
+    authenticate: { auth: "nothing", retry: "authentication", servedDuring: [] },
+    userAdd: { auth: "root", retry: "write", servedDuring: [] },
+    // Users may read themselves and their own roles.
+    userGet: { auth: "user", retry: "write", servedDuring: [] },
+    userList: { auth: "root", retry: "write", servedDuring: [] },
+    userDelete: { auth: "root", retry: "write", servedDuring: [] },
+    userChangePassword: { auth: "root", retry: "write", servedDuring: [] },
+    userGrantRole: { auth: "root", retry: "write", servedDuring: [] },
+    userRevokeRole: { auth: "root", retry: "write", servedDuring: [] },
+    roleAdd: { auth: "root", retry: "write", servedDuring: [] },
+    roleGet: { auth: "user", retry: "write", servedDuring: [] },
+    roleList: { auth: "root", retry: "write", servedDuring: [] },
+    roleDelete: { auth: "root", retry: "write", servedDuring: [] },
+    roleGrantPermission: { auth: "root", retry: "write", servedDuring: [] },
+    roleRevokePermission: { auth: "root", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Lock, {
+    lock: { auth: "user", retry: "write", servedDuring: [] },
+    unlock: { auth: "user", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Election, {
+    campaign: { auth: "user", retry: "write", servedDuring: [] },
+    proclaim: { auth: "user", retry: "write", servedDuring: [] },
+    leader: { auth: "user", retry: "write", servedDuring: [] },
+    observe: { auth: "user", retry: "read", servedDuring: [] },
+    resign: { auth: "user", retry: "write", servedDuring: [] },
+  }),
+  ...rowsOf(Health, { check: PROBE, watch: PROBE }),
+  ...rowsOf(Tokens, { rotateKey: { auth: "root", retry: "write", servedDuring: [] } }),
+  ...rowsOf(Counters, { increment: { auth: "user", retry: "write", servedDuring: [] } }),
 ];
 
-export const METHODS: readonly Method[] = SERVICES.flatMap(({ typeName, methods }) =>
-  methods.map((method) => ({
-    path: `/${typeName}/${method.name}`,
-    service: typeName,
-    name: method.name,
-    kind: kindOf(method),
-  })),
-);
+const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
+
+/** Returns undefined if the method's service is not in the table. */
+export function propertiesOf({ path }: Pick<Method, "path">): MethodProperties | undefined {
+  return BY_PATH.get(path);
+}
+
+function rowsOf<Service extends DescService>(
+  { typeName, methods }: Service,
+  rows: Readonly<Record<keyof Service["method"], Row>>,
+): MethodProperties[] {
+  return methods.map((descriptor) => {
+    const { name } = descriptor;
+    const key: keyof Service["method"] = descriptor.localName;
+    return {
+      ...rows[key],
+      descriptor,
+      path: `/${typeName}/${name}`,
+      service: typeName,
+      name,
+      kind: kindOf(descriptor),
+    };
+  });
+}
 
 function kindOf({ methodKind, name }: DescMethod): Method["kind"] {
   if (methodKind === "unary") return "unary";

@@ -3,27 +3,29 @@ import type { RpcError } from "../../protocol/etcd/index.ts";
 import type { Call } from "./service.ts";
 
 export class OpenStreams {
-  private readonly open = new Map<Call, (error: RpcError) => void>();
+  private readonly checks = new Set<() => void>();
 
-  /** Runs a stream's handler. If the stream is ended, the handler sees a cancelled call, and the result rejects. */
-  run(call: Call, handle: (call: Call) => Promise<void>): Promise<void> {
+  /**
+   * Runs a stream's handler. If `errorOf` returns an error during a later `check`, the handler sees a cancelled call,
+   * and the result rejects with that error.
+   */
+  run(call: Call, handle: (call: Call) => Promise<void>, errorOf: () => RpcError | undefined): Promise<void> {
     const cancellable = new CancellableCall(call);
     return new Promise((resolve, reject) => {
       const handled = handle(cancellable);
-      this.open.set(call, (error) => {
+      const check = (): void => {
+        const error = errorOf();
+        if (error === undefined) return;
         reject(error);
         cancellable.cancel();
-      });
-      handled.then(resolve, reject).finally(() => this.open.delete(call));
+      };
+      this.checks.add(check);
+      handled.then(resolve, reject).finally(() => this.checks.delete(check));
     });
   }
 
-  /** Ends each stream for which `errorOf` returns an error. */
-  end(errorOf: (call: Call) => RpcError | undefined): void {
-    for (const [call, end] of this.open) {
-      const error = errorOf(call);
-      if (error !== undefined) end(error);
-    }
+  check(): void {
+    for (const check of this.checks) check();
   }
 }
 

@@ -1,22 +1,21 @@
-// How a member that cannot serve a call makes its client fail over to another member.
+// The errors with which a member rejects a call that it cannot serve, in the form that each client understands.
 //
 // The error texts are part of the protocol. Clients decide by the exact text whether to retry, and at which member.
+import { unreachable } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { BoundMethod, Call } from "./service.ts";
+import type { ClientProfile } from "./client-profile.ts";
+import type { MethodProperties } from "./methods.ts";
 
-type CallHeaders = Pick<Call, "metadata">;
-
-export const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
+/** etcd's Go client and jetcd close a watch permanently after this error. */
+const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 /** All releases of Keelson's client retry any call after this error, at another member if they know one. */
-export const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
+const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
 /**
  * No etcd server sends this text. etcd's Go client takes it for an error of its own load balancer, concludes that the
- * request was never sent, and retries even a write. That works with the clients of etcd 3.4 to 3.6.
+ * request was never sent, and retries even a write. That works with the clients of etcd 3.4 to 3.7.
  */
 export const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
-
-/** The unary methods that change nothing, and that a client calls to diagnose a member. */
-const READS: readonly string[] = ["Range", "Status", "MemberList", "Authenticate"];
+const LEARNER = "etcdserver: rpc not supported for learner";
 
 /** The JSON gateway closes the connection instead of sending this error. */
 export class DisconnectError extends RpcError {}
@@ -39,41 +38,60 @@ export class MemberRemovedError extends RpcError {
 }
 
 /**
- * Returns the error that makes the caller use another member. Clients retry even a write after it, so use it only for a
- * call whose handler has not started, or for a stream that writes nothing.
- *
- * Keelson's client and etcd's Go client retry a write only after an exact text, so their writes get no `reason` in the
- * message. Patroni changes its member only after a connection error.
+ * Returns the error that makes the client use another member. Clients retry even a write after it, so use it only for a
+ * call whose handler has not started, or for a stream that writes nothing. The message includes `reason` unless the
+ * client needs an exact text.
  */
 export function failoverError(
-  call: CallHeaders,
-  { kind, name }: Pick<BoundMethod, "kind" | "name">,
+  client: ClientProfile,
+  { kind, retry }: MethodProperties,
   { reason, reasonInTrailer = false }: { readonly reason: string | undefined; readonly reasonInTrailer?: boolean },
 ): RpcError {
-  const isRead = kind !== "unary" || READS.includes(name);
-  if (isFromPatroni(call)) return new DisconnectError(...NOT_CAPABLE);
-  if (isFromGoClient(call) && (!isRead || reason === undefined)) return new RpcError(...NO_CONNECTION);
-  if (reason === undefined)
-    return isFromKeelson(call) && kind === "unary" ? new RpcError(...NOT_CAPABLE) : new RpcError(...NO_LEADER);
   const [code, notCapable] = NOT_CAPABLE;
-  if (!isFromKeelson(call)) return new RpcError(code, `etcdserver: ${reason}`);
-  if (isRead) return new RpcError(code, `${notCapable}: ${reason}`);
-  return reasonInTrailer ? new NotCapableError(reason) : new RpcError(code, notCapable);
+  switch (client.kind) {
+    case "patroni": // before 4.1, it switches members only after a connection error
+      return new DisconnectError(...NOT_CAPABLE);
+    case "go": {
+      // Before 3.4.28, the client retries Authenticate at the same endpoint, and moves on only after a final error.
+      const needsExactText = retry === "write" || (retry === "authentication" && client.since !== "3.4");
+      if (needsExactText || reason === undefined) return new RpcError(...NO_CONNECTION);
+      return new RpcError(code, `etcdserver: ${reason}`);
+    }
+    case "keelson":
+      if (reason === undefined) return kind === "unary" ? new RpcError(...NOT_CAPABLE) : new RpcError(...NO_LEADER);
+      if (retry !== "write") return new RpcError(code, `${notCapable}: ${reason}`);
+      return reasonInTrailer ? new NotCapableError(reason) : new RpcError(...NOT_CAPABLE);
+    case "other":
+      if (reason !== undefined) return new RpcError(code, `etcdserver: ${reason}`);
+      return retry === "watch" ? new RpcError(...NOT_CAPABLE) : new RpcError(...NO_LEADER);
+    default:
+      return unreachable(client);
+  }
 }
 
-/** Whether the client has asked to be rejected by a member that has no leader. */
-export function requiresLeader(call: CallHeaders): boolean {
-  return call.metadata("hasleader") === "true";
+/** Returns the error of a member that serves no calls yet (see Member.isCatchingUp). */
+export function firstCatchUpError(client: ClientProfile, { hasLeader }: { readonly hasLeader: boolean }): RpcError {
+  if (client.kind === "go") return new RpcError(...NO_CONNECTION);
+  if (client.kind === "patroni") return new DisconnectError("unavailable", LEARNER);
+  if (client.kind === "other") return new RpcError("unavailable", LEARNER);
+  // Keelson's client would treat LEARNER as final if it has only one endpoint.
+  return client.requiresLeader && !hasLeader ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 
-export function isFromKeelson(call: CallHeaders): boolean {
-  return call.metadata("user-agent") === "keelson";
+/**
+ * The Go client retries a learner's error only if it has the code of the client's own release, which changed in 3.6.
+ * Streams keep the old code, because the new one would end a watch.
+ */
+export function learnerError(client: ClientProfile, { kind }: MethodProperties): RpcError {
+  const needsNewCode = client.kind === "go" && client.since === "3.6" && kind === "unary";
+  return new RpcError(needsNewCode ? "failed-precondition" : "unavailable", LEARNER);
 }
 
-export function isFromGoClient(call: CallHeaders): boolean {
-  return call.metadata("client-api-version") !== undefined;
-}
-
-export function isFromPatroni(call: CallHeaders): boolean {
-  return call.metadata("user-agent")?.startsWith("Patroni/") === true;
+/**
+ * etcd responds to no call before its first leader, so the Go client's watches survive a restart of all members. Here,
+ * a longer text has the same effect: the client abandons a stream only after the exact text of NO_LEADER.
+ */
+export function noLeaderError(client: ClientProfile, { hasHadLeader }: { readonly hasHadLeader: boolean }): RpcError {
+  const [code, text] = NO_LEADER;
+  return new RpcError(code, client.kind === "go" && !hasHadLeader ? `${text} since this member started` : text);
 }

@@ -39,6 +39,17 @@ export function cancelledError(): RpcError {
   return new RpcError("cancelled", "context canceled");
 }
 
+/** Resolves like `wait`, or rejects with RpcError if the call was cancelled meanwhile. */
+export async function unlessCancelled<Result>(call: Call, wait: Promise<Result>): Promise<Result> {
+  let isCancelled = false;
+  call.onCancel(() => {
+    isCancelled = true;
+  });
+  const result = await wait;
+  if (isCancelled) throw cancelledError();
+  return result;
+}
+
 /** A stream with this many queued bytes isn't writable. */
 export const HIGH_WATER_BYTES = 65_536;
 

@@ -1,10 +1,10 @@
 // The API of a member that is still starting. Its calls wait during an ordinary start, and are refused during a long
 // one.
 import { assert } from "../../base/index.ts";
-import { unlessCancelled } from "./admission.ts";
-import { SERVICES } from "./methods.ts";
+import { clientProfileOf } from "./client-profile.ts";
+import { METHODS, type MethodProperties } from "./methods.ts";
 import { failoverError } from "./rejection.ts";
-import { type BoundMethod, boundMethod, type Call } from "./service.ts";
+import { type BoundMethod, boundMethod, type Call, unlessCancelled } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
 import { tooWide } from "./wide-requests.ts";
 
@@ -16,14 +16,14 @@ export class Startup {
   private reason: string | undefined;
 
   constructor() {
-    for (const description of SERVICES.flatMap(({ methods }) => methods)) {
+    for (const properties of METHODS) {
       const handle = async (...args: readonly unknown[]): Promise<unknown> => {
-        const started = await this.started(placeholder, args.at(-1) as Call);
+        const started = await this.started(placeholder, properties, args.at(-1) as Call);
         return Reflect.apply(started.handle, undefined, args);
       };
       const placeholder: BoundMethod = {
-        ...boundMethod(description, { handle, isRepeatable: description.name === "Range" }),
-        checkCaller: async (call) => (await this.started(placeholder, call)).checkCaller?.(call),
+        ...boundMethod(properties.descriptor, { handle, isRepeatable: properties.name === "Range" }),
+        checkCaller: async (call) => (await this.started(placeholder, properties, call)).checkCaller?.(call),
       };
       this.methods.set(placeholder.path, placeholder);
     }
@@ -44,9 +44,9 @@ export class Startup {
   }
 
   /** The member's method for a call to a placeholder. Rejects with RpcError: the call was not executed. */
-  private async started(placeholder: BoundMethod, call: Call): Promise<BoundMethod> {
+  private async started(placeholder: BoundMethod, properties: MethodProperties, call: Call): Promise<BoundMethod> {
     await unlessCancelled(call, this.waitIsOver.promise);
-    if (this.reason !== undefined) throw failoverError(call, placeholder, { reason: this.reason });
+    if (this.reason !== undefined) throw failoverError(clientProfileOf(call), properties, { reason: this.reason });
     const method = this.methods.get(placeholder.path);
     assert(method !== undefined && method !== placeholder, "a member has every method");
     return method;

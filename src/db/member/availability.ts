@@ -1,4 +1,4 @@
-// Tracks whether a running member can serve its clients. db/api/outage-guard.ts rejects calls while it cannot.
+// Tracks whether a running member can serve its clients. db/api/admission.ts rejects calls while it cannot.
 import type { Clock } from "../../base/index.ts";
 import { shellWords } from "../../base/index.ts";
 import type { MemberAvailability, MemberDisk, Outage } from "../api/index.ts";
@@ -16,7 +16,7 @@ const REASONS: Readonly<Partial<Record<Outage["cause"], string>>> = {
 
 /** The availability of a member whose state never changes. Without a `cause`, the member is always available. */
 export function fixedAvailability(cause: Outage["cause"] | undefined): MemberAvailability {
-  return { outage: outageOf(cause), onChange: () => () => undefined };
+  return { outage: outageOf(cause), hasCaughtUp: cause === undefined, onChange: () => () => undefined };
 }
 
 interface AvailabilityParts {
@@ -30,6 +30,7 @@ interface AvailabilityParts {
 
 export class Availability implements MemberAvailability {
   outage: Outage | undefined;
+  hasCaughtUp: boolean;
   private readonly parts: AvailabilityParts;
   private readonly lag: FollowerLag;
   private readonly listeners = new Set<() => void>();
@@ -40,6 +41,7 @@ export class Availability implements MemberAvailability {
     this.parts = parts;
     this.lag = new FollowerLag(parts.replica, parts.config);
     this.awaitsFirstLeader = parts.replica.voters().some((id) => id !== parts.storage.memberId);
+    this.hasCaughtUp = !this.awaitsFirstLeader;
     this.observe();
   }
 
@@ -53,15 +55,26 @@ export class Availability implements MemberAvailability {
     this.lag.received(message, this.parts.clock.now());
   }
 
-  /** Recomputes `outage`, and notifies the listeners if it has changed. Call this after each turn of ReplicaLoop. */
+  /** Recomputes the state, and notifies the listeners if it has changed. Call this after each turn of ReplicaLoop. */
   observe(): void {
     const { replica, log } = this.parts;
     if (replica.leader !== undefined) this.awaitsFirstLeader = false;
     const cause = this.currentCause();
-    if (cause === this.outage?.cause) return;
+    const hasCaughtUp = this.hasCaughtUp || (cause === undefined && this.hasAppliedEarlierTerms());
+    if (cause === this.outage?.cause && hasCaughtUp === this.hasCaughtUp) return;
+    this.hasCaughtUp = hasCaughtUp;
     if (cause === "not-replicating") log.error(this.replacementAdvice());
     this.outage = outageOf(cause);
     for (const listener of this.listeners) listener();
+  }
+
+  /** Reaching the leader's commit index is not enough: a new leader's index is outdated until it commits an entry. */
+  private hasAppliedEarlierTerms(): boolean {
+    const { replica } = this.parts;
+    if (replica.leader === undefined) return false;
+    // A snapshot may have replaced the last applied entry, or the whole log.
+    const entry = replica.entryAt(replica.appliedIndex) ?? replica.entryAt(replica.appliedIndex + 1);
+    return entry === undefined || entry.term === replica.term;
   }
 
   private currentCause(): Outage["cause"] | undefined {

@@ -19,7 +19,8 @@ import { bytes } from "../api/text.ts";
 
 const key = bytes("a");
 const PUT = { type: "put", request: { key, value: key } } as const;
-const AS_GO_CLIENT = { metadata: { "client-api-version": "3.5" } };
+const AS_GO_CLIENT = { metadata: { "client-api-version": "3.5" }, deadlineMs: 20_000 };
+const AS_PATRONI = { "user-agent": "Patroni/3.0.2 Python/3.11.2 Linux" };
 const RETRIED_BY_GO_CLIENT = { code: 14, details: "there is no connection available" };
 const DISK_FULL = /the disk of this member is full/;
 const NOT_REPLICATING = { code: 14, details: /lacks committed entries/ };
@@ -60,10 +61,9 @@ test("a member with a full disk and peers sends clients elsewhere", async (t) =>
   await assert.rejects(client.call(Cluster, "memberRemove", { ID: 1n }, AS_GO_CLIENT), RETRIED_BY_GO_CLIENT);
   await assert.rejects(client.stream(Watch, "watch").next(), { code: 14, details: DISK_FULL });
   await assert.rejects(client.stream(Lease, "leaseKeepAlive").next(), { code: 14, details: DISK_FULL });
-  const asPatroni = { "user-agent": "Patroni/3.0.2 Python/3.11.2 Linux" };
   for (const route of ["kv/put", "kv/range"]) {
     const request = { key: "YQ==", serializable: true };
-    await assert.rejects(postToGateway({ clientUrl: `http://${address}` }, route, request, asPatroni), /fetch failed/);
+    await assert.rejects(postToGateway({ clientUrl: `http://${address}` }, route, request, AS_PATRONI), /fetch failed/);
   }
   await using healthy = await serveMember();
   await using roaming = new Client({ endpoints: [address, healthy.address] });
@@ -146,6 +146,30 @@ test("a restarted member accepts no write from a retrying client until it has ca
   const waiting = client.call(KV, "range", { key });
   filter.restore();
   assert.equal((await waiting).kvs[0]?.version, 1n, "the rejected puts were not applied");
+});
+
+test("a restarted member gives Patroni no keys until it has caught up, even if it loses its leader", async (t) => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const [leader, follower] = [cluster.at(0), cluster.at(2)];
+  await follower.stop();
+  await leader.member.execute(PUT);
+  await follower.isolate();
+  void follower.start();
+  const clientUrl = `http://${await follower.listen()}`;
+  const read = () => postToGateway({ clientUrl }, "kv/range", { key: "YQ==", serializable: true }, AS_PATRONI);
+  await assert.rejects(read(), /fetch failed/);
+
+  const filter = filterAppends(t, follower, (append) => (append.entries.length === 0 ? append : undefined));
+  await follower.rejoin();
+  await assert.rejects(read(), /fetch failed/);
+  await follower.isolate();
+  await assert.rejects(read(), /fetch failed/);
+
+  filter.restore();
+  await follower.rejoin();
+  assert.match(await eventually("the member serves Patroni", read), /"value":"YQ=="/);
+  await follower.isolate();
+  assert.match(await read(), /"value":"YQ=="/, "as in etcd, a later loss of the leader does not stop these reads");
 });
 
 test("a follower whose disk is too small for the snapshot rejects all clients until it has caught up", async (t) => {

@@ -70,9 +70,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "open streams that require a leader are not ended when the leader stays lost",
     patches: [
       {
-        file: "src/db/api/admission.ts",
-        find: "this.streams.end(() => new RpcError(...NO_LEADER));",
-        replace: "this.streams.end(() => undefined);",
+        file: "src/db/api/admission-policy.ts",
+        find: 'client.requiresLeader && member.leader === "overdue" ?',
+        replace: "false ?",
       },
     ],
   },

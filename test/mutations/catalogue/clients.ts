@@ -139,9 +139,9 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       does: "A user without the role root may defragment a member.",
     },
     {
-      file: "src/db/api/access/requirements.ts",
-      find: 'defragment: "root of this member"',
-      replace: 'defragment: "user"',
+      file: "src/db/api/methods.ts",
+      find: 'defragment: { auth: "root of this member"',
+      replace: 'defragment: { auth: "user"',
     },
   ),
   bug(

@@ -1,4 +1,4 @@
-// Authorization: the check of each call against its requirement (requirements.ts), once authentication is on.
+// Authorization: the check of each call against its requirement (methods.ts), once authentication is on.
 //
 // Users can change during every `await`: root may revoke ann's role while her Range waits for a read index. So the
 // check before a handler only keeps strangers out. A command is checked again when it is applied. A handler that reads
@@ -7,9 +7,11 @@
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { Health } from "../../../protocol/etcd/proto/index.ts";
 import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
-import { requireCaughtUp } from "../admission.ts";
+import { clientProfileOf } from "../client-profile.ts";
 import type { Member } from "../member.ts";
-import type { BoundMethod, Call } from "../service.ts";
+import { type AuthRequirement, propertiesOf } from "../methods.ts";
+import { firstCatchUpError } from "../rejection.ts";
+import { type BoundMethod, type Call, unlessCancelled } from "../service.ts";
 import { tooWide } from "../wide-requests.ts";
 import {
   type Caller,
@@ -19,7 +21,6 @@ import {
   identify,
   isByCertificate,
 } from "./caller.ts";
-import { type AuthRequirement, requirementOf } from "./requirements.ts";
 
 const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
   "not-enabled": ["failed-precondition", "etcdserver: authentication is not enabled"],
@@ -85,7 +86,7 @@ export async function refusalOnStream(
 
 /** Wraps a method so that it serves only callers that meet its requirement. */
 export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
-  const requirement = requirementOf(method);
+  const requirement = propertiesOf(method)?.auth;
   // Denied even without users, so that the first call of a new service reveals its missing entry.
   if (requirement === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   const isProbe = method.service === Health.typeName; // answered in every state of the member
@@ -151,7 +152,9 @@ function isOpen({ isCatchingUp, auth }: Member): boolean {
 
 async function authorize(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   const { member } = options;
-  if (member.isCatchingUp) await requireCaughtUp(member, call);
+  // Wide requests and requests outside the API have not passed admission control.
+  if (member.isCatchingUp) await unlessCancelled(call, member.awaitCatchUp());
+  if (member.isCatchingUp) throw firstCatchUpError(clientProfileOf(call), { hasLeader: member.leader !== 0n });
   // Only root's calls need the latest state here. All others are checked again where they read or write.
   if (requirement === "root") await member.linearize();
   if (requirement === "root of this member") await linearizeIfPossible(member);

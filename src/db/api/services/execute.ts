@@ -3,9 +3,10 @@ import { assert } from "../../../base/index.ts";
 import { RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 import { type Caller, currentPrincipal } from "../access/caller.ts";
+import { clientProfileOf } from "../client-profile.ts";
 import { LateError } from "../late-error.ts";
 import type { Member } from "../member.ts";
-import { isFromGoClient, MemberRemovedError, NO_CONNECTION } from "../rejection.ts";
+import { MemberRemovedError, NO_CONNECTION } from "../rejection.ts";
 import { accepted } from "./refusals.ts";
 
 /** The result of a command of this type. */
@@ -45,7 +46,8 @@ export async function tryExecute<Type extends CommandResult["type"]>(
 
 /** etcd's Go client needs another text to retry a write that a removed member has rejected. */
 function rethrowFor(caller: Caller, error: unknown): never {
-  if (error instanceof MemberRemovedError && isFromGoClient(caller)) throw new RpcError(...NO_CONNECTION);
+  if (error instanceof MemberRemovedError && clientProfileOf(caller).kind === "go")
+    throw new RpcError(...NO_CONNECTION);
   throw error;
 }
 

@@ -4,8 +4,7 @@ import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import { guardMethods } from "../../../../src/db/api/api.ts";
-import { apiOptions, createApiHost, type Member, type Outage } from "../../../../src/db/api/index.ts";
-import { SERVICES } from "../../../../src/db/api/methods.ts";
+import { apiOptions, createApiHost, METHODS, type Member, type Outage } from "../../../../src/db/api/index.ts";
 import { boundMethod, type Call } from "../../../../src/db/api/service.ts";
 import { Startup } from "../../../../src/db/api/startup.ts";
 import { fixedAvailability } from "../../../../src/db/member/availability.ts";
@@ -46,7 +45,6 @@ const JOIN_WAIT_MS = 3000;
 
 export class StubMember {
   readonly clock = new ManualClock();
-  readonly close: () => void;
   readonly #api = new Startup();
   readonly #events = new EventEmitter().setMaxListeners(0);
   readonly #onServed = new Map<string | undefined, () => void>();
@@ -64,16 +62,15 @@ export class StubMember {
       awaitCatchUp: () => joinTimeout.promise,
       linearize: () => Promise.resolve(),
     };
-    const handlers = SERVICES.flatMap(({ methods }) => methods).map((method) => {
+    const handlers = METHODS.map(({ kind, descriptor }) => {
       const handle = (...args: readonly Call[]) => {
         this.#onServed.get(args.at(-1)?.client)?.();
-        return method.methodKind === "unary" ? {} : new Promise(() => undefined);
+        return kind === "unary" ? {} : new Promise(() => undefined);
       };
-      return boundMethod(method, { handle, isRepeatable: false });
+      return boundMethod(descriptor, { handle, isRepeatable: false });
     });
     const context = { ...apiOptions(), host: createApiHost(this.clock) };
-    const { methods, close } = guardMethods(handlers, this.#member as unknown as Member, context);
-    this.close = close;
+    const { methods } = guardMethods(handlers, this.#member as unknown as Member, context);
     if (state.isStarting) this.#api.refuse("the member is starting");
     else this.#api.finish(methods);
     this.enter(state);
