@@ -2,6 +2,7 @@
 
 import { messageOf, printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
+import { isOutage, UnreachableError } from "../../client/internal/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { Cluster, KV } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
@@ -14,15 +15,40 @@ export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answ
 /** The endpoints to ask: those of the flags, or with `cluster` the client URLs of all members. */
 export async function endpointsToAsk(
   { connection, read, flags }: Session,
-  { cluster }: { readonly cluster: boolean },
+  { cluster, linearizable = true }: { readonly cluster: boolean; readonly linearizable?: boolean },
 ): Promise<readonly string[]> {
   if (!cluster) return flags.endpoints;
-  const { members, header } = await connection.unary(Cluster.method.memberList, { linearizable: true }, read);
+  const options = { ...read, requireLeader: linearizable };
+  const { members, header } = await connection.unary(Cluster.method.memberList, { linearizable }, options);
   const isOwn = (id: bigint): boolean => flags.dataDir !== undefined && id === header?.memberId;
   const endpoints = members.flatMap(({ ID, clientURLs }) => (isOwn(ID) ? flags.endpoints : clientURLs));
   const socket = endpoints.find((url) => /^unixs?:/.test(url));
   if (socket === undefined) return endpoints;
   throw new CommandFailure(`--cluster cannot reach the socket ${socket}; run the command for each member instead`);
+}
+
+/**
+ * Like `endpointsToAsk`, but works without a quorum. It then uses one member's local member list, or the endpoints of
+ * the flags if even that list is unavailable. Because members may be missing, it warns and sets the exit status.
+ */
+export async function endpointsToDiagnose(
+  session: Session,
+  { cluster }: { readonly cluster: boolean },
+): Promise<readonly string[]> {
+  try {
+    return await endpointsToAsk(session, { cluster });
+  } catch (error) {
+    if (!isOutage(error) || error instanceof UnreachableError) throw error;
+    const listed = await endpointsToAsk(session, { cluster, linearizable: false }).catch((localError: unknown) => {
+      if (isOutage(localError)) return undefined; // for example, password authentication needs a quorum too
+      throw localError;
+    });
+    const fallback =
+      listed === undefined ? "checking only --endpoints" : "using one member's list, which may be outdated";
+    writeStderr(`keelson: warning: cannot get the current member list (${printable(messageOf(error))}); ${fallback}\n`);
+    process.exitCode = 1;
+    return listed ?? session.flags.endpoints;
+  }
 }
 
 /** Calls `ask` with a connection to each endpoint alone, all at once; the answers are in the order of the endpoints. */

@@ -4,7 +4,7 @@ export { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } 
 export { PAGE_SIZES, type PageSizes } from "../connection/page-sizes.ts";
 export { type Environment, environment, useEnvironment } from "../environment.ts";
 export { type ErrorName, errorNameOf } from "../error-names.ts";
-export { type Obstacle, rpcErrorOf, UnreachableError } from "../errors.ts";
+export { isOutage, type Obstacle, rpcErrorOf, UnreachableError } from "../errors.ts";
 export { putExpiring } from "../expiring-put.ts";
 export { StreamError } from "../grpc/call-stream.ts";
 export { KeyValue } from "../kv/key-value.ts";

@@ -6,7 +6,7 @@ import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { integer } from "../../flags.ts";
 import { programName } from "../../package.ts";
-import { askEach, endpointsToAsk, reportFailedEndpoints } from "../each-endpoint.ts";
+import { askEach, endpointsToDiagnose, reportFailedEndpoints } from "../each-endpoint.ts";
 import { hintLine } from "../hints.ts";
 import {
   type EndpointHealth,
@@ -27,7 +27,8 @@ const HELP = `
 The command queries each address in --endpoints. With --cluster, it queries every
 member of the cluster at the member's advertised client URLs.
 
-Exit status: 0 all endpoints responded, 1 at least one did not`;
+Exit status: 0 all endpoints responded, 1 at least one did not, or --cluster
+found no quorum`;
 
 export function endpointCommand(): Command {
   return new Command("endpoint")
@@ -49,7 +50,7 @@ function statusCommand(): Command {
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag) => {
-      const endpoints = await endpointsToAsk(session, flags);
+      const endpoints = await endpointsToDiagnose(session, flags);
       const answers = await askEach(endpoints, session.flags, (connection) =>
         connection.unary(Maintenance.method.status, {}, session.read),
       );
@@ -71,7 +72,7 @@ function healthCommand(): Command {
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag) => {
-      const endpoints = await endpointsToAsk(session, flags);
+      const endpoints = await endpointsToDiagnose(session, flags);
       const healths = await Promise.all(endpoints.map((endpoint) => checkHealth(endpoint, session)));
       continueWhenOutputIsClosed();
       session.print(healthRendering(healths));
@@ -99,7 +100,7 @@ function hashKvCommand(): Command {
     )
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag & { readonly rev: number }) => {
-      const endpoints = await endpointsToAsk(session, flags);
+      const endpoints = await endpointsToDiagnose(session, flags);
       const answers = await askEach(endpoints, session.flags, (connection) =>
         connection.unary(Maintenance.method.hashKV, { revision: BigInt(flags.rev) }, session.read),
       );
