@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithoutNamespaces } from "../../support/cluster/machines.ts";
-import { skipWithout } from "../../support/system-programs.ts";
+import { skipWithout, skipWithoutEtcd35 } from "../../support/system-programs.ts";
 import { problemsOf, runAvailability, SMALL_SIZE } from "./run.ts";
 import { availabilitySummary } from "./summary.ts";
 
@@ -12,11 +12,11 @@ const CASES = [
   "replace a member (leader)",
   "rolling restart (leader)",
   "stalled reader (leader)",
-  "full disk (follower)",
+  "full disk (follower with passwords)",
 ];
 
 test("etcdctl and Keelson's client keep working under load while one member fails or is maintained", {
-  skip: skipWithoutNamespaces() || skipWithout("etcdctl"),
+  skip: skipWithoutNamespaces() || skipWithout("etcd", "etcdctl") || skipWithoutEtcd35(),
   timeout: 600_000,
 }, async (t) => {
   const options = { ...SMALL_SIZE, product: "keelson", only: CASES.join() } as const;

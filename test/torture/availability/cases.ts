@@ -4,6 +4,7 @@ import type { Scene } from "./scene.ts";
 import * as tasks from "./tasks.ts";
 
 type Role = "leader" | "follower";
+type Mode = "manual" | "auto" | "passwords";
 
 interface Row {
   readonly name: string;
@@ -11,6 +12,8 @@ interface Row {
   /** The roles of the affected member in a cluster without `auto`, and in one with it. Each is a case. */
   readonly manual?: readonly Role[];
   readonly auto?: readonly Role[];
+  /** The same for a cluster without `auto` in which every client logs in with a password. */
+  readonly passwords?: readonly Role[];
   /** etcdctl keeps using the affected member, so its calls or streams fail against etcd too. */
   readonly etcdctlFailsOnEtcd?: true;
   /** The case depends on Keelson's file format or behavior. */
@@ -18,9 +21,10 @@ interface Row {
   readonly needsProxies?: true;
 }
 
-export interface Case extends Omit<Row, "manual" | "auto"> {
+export interface Case extends Omit<Row, Mode> {
   readonly role: Role;
   readonly isAuto: boolean;
+  readonly hasPasswords: boolean;
 }
 
 const LEADER = ["leader"] as const;
@@ -29,8 +33,8 @@ const BOTH = ["leader", "follower"] as const;
 
 const ROWS: readonly Row[] = [
   { name: "partition", play: failures.partition, manual: BOTH, etcdctlFailsOnEtcd: true, needsProxies: true },
-  { name: "crash", play: failures.crash, manual: BOTH, auto: LEADER },
-  { name: "long outage", play: failures.longOutage, manual: FOLLOWER },
+  { name: "crash", play: failures.crash, manual: BOTH, auto: LEADER, passwords: LEADER },
+  { name: "long outage", play: failures.longOutage, manual: FOLLOWER, passwords: FOLLOWER },
   { name: "SIGTERM", play: failures.gracefulStop, manual: LEADER },
   { name: "paused process", play: failures.pause, manual: BOTH, etcdctlFailsOnEtcd: true },
   { name: "failed disk", play: failures.failedDisk, manual: LEADER },
@@ -47,27 +51,28 @@ const ROWS: readonly Row[] = [
   { name: "forced by mistake", play: failures.forcedByMistake, auto: FOLLOWER },
   { name: "add a member", play: tasks.addMember, manual: LEADER },
   { name: "replace a member", play: tasks.replaceRunningMember, manual: BOTH },
-  { name: "rolling restart", play: tasks.rollingRestart, manual: LEADER, auto: LEADER },
+  { name: "rolling restart", play: tasks.rollingRestart, manual: LEADER, auto: LEADER, passwords: LEADER },
   { name: "backup", play: tasks.backUp, manual: LEADER },
   { name: "compaction", play: tasks.compact, manual: LEADER },
   { name: "defragmentation", play: tasks.defragment, manual: BOTH },
   { name: "stalled reader", play: tasks.stalledReader, manual: LEADER },
-  { name: "full disk", play: failures.fullDisk, manual: BOTH, auto: FOLLOWER },
+  { name: "full disk", play: failures.fullDisk, manual: BOTH, auto: FOLLOWER, passwords: FOLLOWER },
 ];
 
 /** Cases that need the same kind of cluster are adjacent, so that they can share one. */
 const CASES: readonly Case[] = [
   ...ROWS.flatMap((row) => casesOf(row, "manual")),
   ...ROWS.flatMap((row) => casesOf(row, "auto")),
+  ...ROWS.flatMap((row) => casesOf(row, "passwords")),
 ];
 
-function casesOf(row: Row, mode: "manual" | "auto"): readonly Case[] {
-  const isAuto = mode === "auto";
+function casesOf(row: Row, mode: Mode): readonly Case[] {
   return (row[mode] ?? []).map((role) => ({
     ...row,
-    name: `${row.name} (${role}${isAuto ? " with auto" : ""})`,
+    name: `${row.name} (${role}${mode === "manual" ? "" : ` with ${mode}`})`,
     role,
-    isAuto,
+    isAuto: mode === "auto",
+    hasPasswords: mode === "passwords",
   }));
 }
 

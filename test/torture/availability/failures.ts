@@ -6,7 +6,7 @@ import { cp } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { dataLayout } from "../../../src/server/identity/index.ts";
-import { clientOf, createLike, move, seedsFlag } from "../../support/cluster/auto-cluster.ts";
+import { createLike, move, seedsFlag } from "../../support/cluster/auto-cluster.ts";
 import { changeStore } from "../../support/cluster/change-store.ts";
 import { delayDisk, failDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -27,7 +27,7 @@ export async function crash(scene: Scene): Promise<void> {
 /** The member stays down until the leader has compacted the log entries that it needs. */
 export async function longOutage(scene: Scene): Promise<void> {
   await scene.crash();
-  await using client = clientOf(scene.other);
+  await using client = scene.connect(scene.other);
   const entries = 2 * (Number(scene.member.flag("snapshot-count")) + RETAINED_ENTRIES);
   for (let written = 0; written < entries; written += BURST_WRITES)
     await Promise.all(Array.from({ length: BURST_WRITES }, () => client.put("burst", "v")));
@@ -75,7 +75,7 @@ export async function failedDisk(scene: Scene): Promise<void> {
 export async function fullDisk(scene: Scene): Promise<void> {
   const { member, volume } = scene;
   const logged = member.log.length;
-  await using client = clientOf(scene.other);
+  await using client = scene.connect(scene.other);
   let restarts = 0;
   let exitedAt = member.ended().then(() => performance.now());
   const writeUntilDown = async (): Promise<boolean> => {
@@ -195,7 +195,7 @@ export async function replacedMachine(scene: Scene): Promise<void> {
   await move(member);
   member.addFlags(`--name=${member.name}-successor`);
   await scene.start();
-  await using client = clientOf(scene.other);
+  await using client = scene.connect(scene.other);
   await eventually("the dead member is removed", async () => (await client.cluster.members()).length === 3);
   for (const each of cluster.members) each.addFlags(seedsFlag(cluster.members));
 }

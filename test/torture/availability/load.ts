@@ -4,11 +4,13 @@
 // lease keep-alive`. All watches follow one key, whose version grows by one with each put, so a gap shows a missed
 // event.
 import { randomInt, randomUUID } from "node:crypto";
+import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../src/base/index.ts";
-import { Client } from "../../../src/client/index.ts";
+import { Client, type Credentials } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { RunningProgram, runProgram } from "../../support/run-program.ts";
+import { ETCD_35, etcdVersion } from "../../support/system-programs.ts";
 import { type Failure, MISSED_EVENT } from "./verdict.ts";
 
 export interface LoadOptions {
@@ -43,7 +45,10 @@ export class Load implements AsyncDisposable {
   readonly failures: Failure[] = [];
   /** The number of completed calls, successful or not. */
   readonly calls = { etcdctl: 0, keelson: 0 };
+  /** Defined if the cluster requires a password. */
+  readonly credentials: Credentials | undefined;
   readonly #options: LoadOptions;
+  readonly #etcdctlProgram: string;
   readonly #watchedKey = `watched/${randomUUID()}`;
   readonly #resources = new AsyncDisposableStack();
   readonly #loops: { calls: number; done?: Promise<void> }[] = [];
@@ -52,14 +57,21 @@ export class Load implements AsyncDisposable {
   #acknowledgedVersion = 0;
   #isStopping = false;
 
-  constructor(options: LoadOptions) {
+  constructor(options: LoadOptions, credentials: Credentials | undefined) {
     this.#options = options;
+    this.credentials = credentials;
+    // etcdctl 3.4.23 can't log in while its first endpoint is down.
+    const isTooOld = credentials !== undefined && etcdVersion().startsWith("3.4.");
+    this.#etcdctlProgram = isTooOld ? path.join(ETCD_35, "etcdctl") : "etcdctl";
   }
 
   /** Resolves when every client is connected and working. */
   async start(urls: readonly string[]): Promise<void> {
     const orders = urls.map((_, first) => [...urls.slice(first), ...urls.slice(0, first)]);
-    const clients = orders.map((endpoints) => ({ endpoints, client: this.#resources.use(new Client({ endpoints })) }));
+    const clients = orders.map((endpoints) => ({
+      endpoints,
+      client: this.#resources.use(new Client({ endpoints, credentials: this.credentials })),
+    }));
     for (const { endpoints, client } of clients) {
       const { header } = await client.get(this.#watchedKey);
       await this.#startKeelsonStreams(client);
@@ -128,7 +140,7 @@ export class Load implements AsyncDisposable {
 
   #startEtcdctlStreams(endpoints: readonly string[], { revision, lease }: { revision: number; lease: bigint }): void {
     const start = (...words: string[]) =>
-      this.#resources.use(new RunningProgram("etcdctl", [...this.#etcdctlFlags(endpoints), ...words]));
+      this.#resources.use(new RunningProgram(this.#etcdctlProgram, [...this.#etcdctlFlags(endpoints), ...words]));
     const watcher = start("watch", this.#watchedKey, `--rev=${revision}`, "--write-out=json");
     const watch = this.#addWatch("etcdctl", () =>
       Array.from(watcher.stdout.matchAll(/"version":(\d+),/g), ([, version]) => Number(version)),
@@ -179,13 +191,15 @@ export class Load implements AsyncDisposable {
   }
 
   async #etcdctl(endpoints: readonly string[], ...words: readonly string[]): Promise<void> {
-    const { status, stderr } = await runProgram("etcdctl", [...this.#etcdctlFlags(endpoints), ...words]);
+    const { status, stderr } = await runProgram(this.#etcdctlProgram, [...this.#etcdctlFlags(endpoints), ...words]);
     if (status !== 0) throw new Error(lastLine(stderr));
   }
 
   #etcdctlFlags(endpoints: readonly string[]): readonly string[] {
     const timeout = `${this.#options.timeoutSeconds}s`;
-    return [`--endpoints=${endpoints.join()}`, `--dial-timeout=${timeout}`, `--command-timeout=${timeout}`];
+    const { credentials } = this;
+    const login = credentials === undefined ? [] : [`--user=${credentials.user}:${credentials.password}`];
+    return [`--endpoints=${endpoints.join()}`, `--dial-timeout=${timeout}`, `--command-timeout=${timeout}`, ...login];
   }
 }
 

@@ -6,6 +6,7 @@ import { Client, op } from "../../../src/client/index.ts";
 import { createAuto } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { Product } from "../../support/cluster/member-process.ts";
+import { postToGateway } from "../../support/wire/gateway.ts";
 import { hubJob } from "../network/hub-job.ts";
 import { Volume } from "../year/volume.ts";
 import { type Case, casesNamed } from "./cases.ts";
@@ -37,6 +38,7 @@ export interface CaseResult {
 const RETENTION = "30s";
 const KEYS_PER_TRANSACTION = 100;
 const LOG_TAIL_LINES = 15;
+const ROOT = { user: "root", password: "availability" };
 
 export const runAvailability = hubJob(import.meta, runCases);
 
@@ -60,8 +62,7 @@ async function runCases(
   for (let first = pending[0]; first !== undefined; first = pending[0]) {
     await using resources = new AsyncDisposableStack();
     const site = await startCluster(first, options, resources);
-    const { isAuto, needsProxies } = first;
-    while (pending[0]?.isAuto === isAuto && pending[0].needsProxies === needsProxies) {
+    while (pending[0] !== undefined && canShareCluster(first, pending[0])) {
       const result = await runCase(pending.shift() ?? assert.fail(), site, options);
       results.push(result);
       onProgress(`${result.name}: ${problemsOf(result).join("; ") || "passed"}`);
@@ -74,13 +75,19 @@ async function runCases(
   return results;
 }
 
+function canShareCluster(one: Case, other: Case): boolean {
+  return (
+    one.isAuto === other.isAuto && one.needsProxies === other.needsProxies && one.hasPasswords === other.hasPasswords
+  );
+}
+
 interface Site {
   readonly cluster: Cluster;
   readonly volumes: readonly Volume[];
 }
 
 async function startCluster(
-  { isAuto, needsProxies }: Case,
+  { isAuto, needsProxies, hasPasswords }: Case,
   { product, keys, snapshotCount }: AvailabilityOptions,
   resources: AsyncDisposableStack,
 ): Promise<Site> {
@@ -88,6 +95,7 @@ async function startCluster(
     `--snapshot-count=${snapshotCount}`,
     "--auto-compaction-mode=periodic",
     `--auto-compaction-retention=${RETENTION}`,
+    "--bcrypt-cost=4", // with passwords, every etcdctl call logs in
   ];
   const cluster = resources.use(
     isAuto
@@ -106,18 +114,28 @@ async function startCluster(
     const puts = Array.from({ length: KEYS_PER_TRANSACTION }, (_, at) => op.put(KEY_PREFIX + (first + at), VALUE));
     await client.txn({ do: puts }).commit();
   }
+  if (hasPasswords) {
+    await client.auth.addUser(ROOT.user, ROOT.password);
+    await client.auth.grantRole(ROOT.user, "root");
+    await client.auth.enable();
+  }
   return { cluster, volumes };
 }
 
+async function rootToken(cluster: Cluster): Promise<string> {
+  const request = { name: ROOT.user, password: ROOT.password };
+  return JSON.parse(await postToGateway(cluster.member(0), "auth/authenticate", request)).token;
+}
+
 async function runCase(
-  { name, play, role, isAuto, etcdctlFailsOnEtcd }: Case,
+  { name, play, role, isAuto, hasPasswords, etcdctlFailsOnEtcd }: Case,
   { cluster, volumes }: Site,
   options: LoadOptions,
 ): Promise<CaseResult> {
   const startMs = performance.now();
-  const leader = await cluster.leader();
+  const leader = await cluster.leader(hasPasswords ? { token: await rootToken(cluster) } : {});
   const index = role === "leader" ? leader : (leader + 1) % cluster.members.length;
-  const load = new Load(options);
+  const load = new Load(options, hasPasswords ? ROOT : undefined);
   const scene = new Scene({ cluster, load, isAuto, index, volume: volumes[index] ?? assert.fail() });
   let error: string | undefined;
   let recoveredMs = Number.POSITIVE_INFINITY;

@@ -1,6 +1,7 @@
 // The cluster and the clients of one availability case, and the steps that the cases have in common.
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import type { Client } from "../../../src/client/index.ts";
 import { clientOf } from "../../support/cluster/auto-cluster.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
@@ -99,9 +100,14 @@ export class Scene {
     return replaceMember(this.cluster, this.index, { isLearner: false });
   }
 
+  /** Returns a client of one member. The caller must close it. */
+  connect(member: MemberProcess): Client {
+    return clientOf(member, { credentials: this.load.credentials });
+  }
+
   /** The member's current ID in hexadecimal. */
   async memberId({ peerUrl } = this.member): Promise<string> {
-    await using client = clientOf(this.other);
+    await using client = this.connect(this.other);
     const listed = (await client.cluster.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
     return listed?.id.toString(16) ?? assert.fail(`no member has the URL ${peerUrl}`);
   }

@@ -5,7 +5,6 @@ import { rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import http from "node:http";
 import path from "node:path";
-import { clientOf } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { KEY_PREFIX } from "./load.ts";
 import type { Scene } from "./scene.ts";
@@ -48,7 +47,7 @@ export async function backUp(scene: Scene): Promise<void> {
 }
 
 export async function compact(scene: Scene): Promise<void> {
-  await using client = clientOf(scene.member);
+  await using client = scene.connect(scene.member);
   const { header } = await client.put("compacted", "v");
   await scene.load.awaitStreams(); // a compaction may cancel a watch that is behind its revision
   await scene.etcdctl(scene.member, "compact", "--physical", String(header.revision));
