@@ -39,6 +39,12 @@ async function clientBehind(
   cluster: Cluster,
   stack: AsyncDisposableStack,
 ): Promise<Client> {
+  const endpoints = [await startProxy(name, cluster, stack)];
+  return stack.use(new Client({ endpoints, dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }));
+}
+
+/** Resolves with the proxy's address. */
+async function startProxy(name: keyof typeof PROXIES, cluster: Cluster, stack: AsyncDisposableStack): Promise<string> {
   const [port = 0] = await freePorts(1);
   const settings = (new RegExp(`\`\`\`${name}\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "")
     .replace("127.0.0.1:2379", `127.0.0.1:${port}`)
@@ -48,7 +54,7 @@ async function clientBehind(
   const proxy = stack.use(new RunningProgram(name, PROXIES[name].words(file)));
   await eventually(`${name} listens`, () => proxy.hasEnded || accepts(port));
   assert.ok(!proxy.hasEnded, `${name} exited: ${proxy.stderr}`);
-  return stack.use(new Client({ endpoints: [`127.0.0.1:${port}`], dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }));
+  return `127.0.0.1:${port}`;
 }
 
 async function accepts(port: number): Promise<boolean> {
@@ -111,4 +117,19 @@ describe("the client behind a proxy", { skip: skipWithout("nginx", "haproxy") },
       assert.equal(value?.events[0]?.kv.text, "v");
     });
   }
+
+  test("haproxy: a client that doesn't retry is kept away from a paused member", async () => {
+    await using stack = new AsyncDisposableStack();
+    const follower = cluster.member(((await cluster.leader()) + 1) % cluster.members.length);
+    follower.signal("SIGSTOP");
+    stack.defer(() => follower.signal("SIGCONT"));
+    const url = `http://${await startProxy("haproxy", cluster, stack)}/v3/kv/range`;
+    const read = async (): Promise<boolean> => {
+      const request = { method: "POST", body: '{"key":"YQ=="}', headers: { connection: "close" } };
+      return (await fetch(url, { ...request, signal: AbortSignal.timeout(2000) })).ok;
+    };
+    await eventually("a whole round of connections succeeds", async () =>
+      (await Promise.all(cluster.members.map(read))).every(Boolean),
+    );
+  });
 });
