@@ -63,9 +63,6 @@ const SYNONYMS = Object.entries({
   insecureSkipVerify: /^rejectUnauthorized$/,
   prefix: /^recursive$/,
   startRevision: /^(from|start)?_?rev(ision)?$/i,
-  do: /^(then|success)$/,
-  otherwise: /^(else|failure)$/,
-  when: /^(if|compare)$/,
 });
 
 /** The maximum number of warnings. It bounds memory and output if an application passes arbitrary data as options. */

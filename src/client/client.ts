@@ -30,7 +30,7 @@ import {
   toRangeRequest,
 } from "./kv/options.ts";
 import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
-import { TXN_PARTS, Txn, type TxnParts } from "./kv/txn.ts";
+import { Txn, type TxnParts, txnPartsOf } from "./kv/txn.ts";
 import {
   grantOptionsOf,
   KeptLease,
@@ -294,7 +294,7 @@ export class Client implements AsyncDisposable {
   /**
    * Returns a builder for an etcd transaction, initialized with the conditions and operations in `parts`. Nothing is
    * sent until you call `commit()`.
-   * @throws TypeError if `parts` is not an object.
+   * @throws TypeError if `parts` is not an object, or has conflicting lists, such as both `when` and its alias `if`.
    * @example
    * ```ts
    * const create = client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v"));
@@ -302,8 +302,7 @@ export class Client implements AsyncDisposable {
    * ```
    */
   txn(parts: TxnParts = {}): Txn {
-    checkOptions("client.txn", parts, TXN_PARTS);
-    return new Txn(this.connection, parts);
+    return new Txn(this.connection, txnPartsOf("client.txn", parts));
   }
 
   /**

@@ -1,5 +1,5 @@
 // Transactions: comparisons, operations, and the builder that puts them together.
-import { types } from "node:util";
+import { isDeepStrictEqual, types } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   Compare_CompareResult,
@@ -165,10 +165,9 @@ export const op = {
    * operation is applied.
    * @throws TypeError if an argument is invalid.
    */
-  txn: (txn: TxnParts): Operation => {
-    checkOptions("op.txn", txn, TXN_PARTS);
-    return { request: { case: "requestTxn", value: toTxnRequest(txn) } };
-  },
+  txn: (txn: TxnParts): Operation => ({
+    request: { case: "requestTxn", value: toTxnRequest(txnPartsOf("op.txn", txn)) },
+  }),
 };
 
 /** If all conditions in `when` hold, the operations in `do` are applied, else those in `otherwise`. */
@@ -178,8 +177,48 @@ export interface TxnParts {
   readonly otherwise?: readonly Operation[] | undefined;
 }
 
+/** The names that etcd's clients and its protobuf messages use for the lists of a transaction. */
+const ALIASES = { when: ["if", "compare"], do: ["then", "success"], otherwise: ["else", "failure"] } as const;
+
 /** These rules only detect unknown names. `toTxnRequest` validates the values. */
-export const TXN_PARTS: OptionRules<TxnParts> = { when: is.anything, do: is.anything, otherwise: is.anything };
+const TXN_PARTS: OptionRules<TxnParts> = {
+  when: is.anything,
+  do: is.anything,
+  otherwise: is.anything,
+  ...Object.fromEntries(
+    Object.values(ALIASES)
+      .flat()
+      .map((alias) => [alias, { ...is.anything, isInternal: true }]),
+  ),
+};
+
+/**
+ * Validates the argument of `client.txn` or `op.txn`, and resolves its aliases. Throws TypeError if two names for the
+ * same list have different items.
+ */
+export function txnPartsOf(method: string, parts: TxnParts): TxnParts {
+  checkOptions(method, parts, TXN_PARTS);
+  return {
+    when: resolveAliases(method, parts, "when"),
+    do: resolveAliases(method, parts, "do"),
+    otherwise: resolveAliases(method, parts, "otherwise"),
+  };
+}
+
+function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnParts): readonly Item[] | undefined {
+  let found: { readonly name: string; readonly items: readonly Item[] } | undefined;
+  for (const name of [list, ...ALIASES[list]]) {
+    const value = Reflect.get(parts, name);
+    if (value === undefined || value === null) continue;
+    const items = itemsOf<Item>(value);
+    if (found !== undefined && !isDeepStrictEqual(found.items, items))
+      throw new TypeError(
+        `${method}: "${found.name}" and "${name}" name the same list, but differ; pass only one of them`,
+      );
+    found ??= { name, items };
+  }
+  return found?.items;
+}
 
 /**
  * A transaction builder:
