@@ -3,6 +3,8 @@
 // A client's updates of the same key wait in a queue and take turns, so that they don't conflict with each other. The
 // calls in a queue share one timeout, which restarts whenever a response arrives (see key-queues.ts).
 
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { isObject } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
 import { range } from "../kv/index.ts";
@@ -10,6 +12,7 @@ import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 import { toRangeRequest } from "../kv/options.ts";
 import type { OperationResult } from "../kv/results.ts";
 import { compare, op } from "../kv/txn.ts";
+import { within } from "../within.ts";
 import { ConflictBackoff } from "./conflict.ts";
 import type { KeyQueues, QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
@@ -53,7 +56,7 @@ export async function updateInTurn(
     // `turn.ask` passes what is left of the queue's timeout to its callback, which sends the request.
     const { kvs } = await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }));
     const [kv] = kvs;
-    const value = await change(kv);
+    const value = await unlessAborted(change(kv), signal);
     if (value === undefined) return kv;
     // A key that does not exist compares as revision 0.
     const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
@@ -70,6 +73,21 @@ export async function updateInTurn(
     }
     await backoff.pause(kv === undefined ? [] : [kv]);
   }
+}
+
+/**
+ * Waits for the result of a callback, but rejects as soon as `signal` is aborted, so that a callback that hangs does
+ * not block its key's queue. A later result or rejection is discarded.
+ */
+function unlessAborted(result: ReturnType<Change>, signal: AbortSignal | undefined): ReturnType<Change> {
+  const isAsync = isObject(result) && "then" in result;
+  if (!signal || !isAsync) return result;
+  const finished = Promise.resolve(result).then((value) => ({ value }));
+  return within(finished, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }).then((outcome) => {
+    if (outcome === undefined)
+      throw new RpcError("cancelled", "the update was aborted by its signal; nothing was written");
+    return outcome.value;
+  });
 }
 
 /**
