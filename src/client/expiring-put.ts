@@ -12,7 +12,7 @@ import { put } from "./kv/index.ts";
 import type { Bytes } from "./kv/key-value.ts";
 import { PUT_RULES, type PutOperationOptions, toPutRequest } from "./kv/options.ts";
 import type { PutResult, TxnResult } from "./kv/results.ts";
-import type { Operation, Txn } from "./kv/txn.ts";
+import type { CommitOptions, Operation, Txn } from "./kv/txn.ts";
 import { isLeaseMissing, requestLease, revokeLease } from "./lease.ts";
 
 export interface ClientPutOptions extends PutOperationOptions, Cancellable {
@@ -81,7 +81,7 @@ export function putExpiring(
   const { signal } = options;
   const lease = newKeyLease(connection, ttlSeconds);
   const request = withLease(toPutRequest(key, value, options), lease);
-  return writeExpiring(connection, [lease], { send: () => put(connection, request, { signal }), signal });
+  return writeExpiring(connection, [lease], { send: (call) => put(connection, request, call), signal });
 }
 
 /** Returns a put operation with a TTL. Its transaction must be committed with `commitExpiring`. */
@@ -93,10 +93,10 @@ export function expiringPut(key: Bytes, value: Bytes, lease: KeyLease): Operatio
 export function commitExpiring(
   connection: Connection,
   txn: Txn,
-  { leases, signal }: Cancellable & { readonly leases: readonly KeyLease[] },
+  { leases, ...options }: CommitOptions & { readonly leases: readonly KeyLease[] },
 ): Promise<TxnResult> {
-  const send = () => txn.commit({ signal });
-  return leases.length === 0 ? send() : writeExpiring(connection, leases, { send, signal });
+  const send = (call: CommitOptions) => txn.commit(call);
+  return leases.length === 0 ? send(options) : writeExpiring(connection, leases, { send, ...options });
 }
 
 function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds, isBarrable }: KeyLease): typeof request {
@@ -104,8 +104,8 @@ function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds, i
   return Object.assign(request, isBarrable ? { lease: id, barrableTtlSeconds: ttl } : { lease: id, ttlSeconds: ttl });
 }
 
-interface Write<Result> extends Cancellable {
-  send(): Promise<Result>;
+interface Write<Result> extends CommitOptions {
+  send(call: CommitOptions): Promise<Result>;
 }
 
 /** Sends a write that grants its own leases, and falls back to separate grants if the cluster does not support that. */
@@ -118,7 +118,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   const support = leases.some(({ isBarrable }) => isBarrable) ? connection.barrableLeases : connection.keyLeases;
   if (!support.isLikely) return await grantAndWrite(connection, leases, write);
   try {
-    return await write.send();
+    return await write.send({ signal: write.signal, skipsQueue: write.skipsQueue });
   } catch (error) {
     // A cluster that ignores the TTL reports a missing lease. Resend only if the write was certainly not applied.
     const canFallBack = isLeaseMissing(error) && !(error instanceof IndeterminateError);
@@ -139,13 +139,14 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
 async function grantAndWrite<Result extends PutResult | TxnResult>(
   connection: Connection,
   leases: readonly KeyLease[],
-  { send, signal }: Write<Result>,
+  { send, signal, skipsQueue }: Write<Result>,
 ): Promise<Result> {
   const revokeAll = () => Promise.allSettled(leases.map(({ id }) => revokeLease(connection, id, {})));
   try {
-    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, signal }));
+    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, signal, skipsQueue }));
     await Promise.all(grants).catch(throwAsNotWritten);
-    const result = await send();
+    // The grants have already waited in the client's queue. Waiting again would use up their TTL.
+    const result = await send({ signal, skipsQueue: true });
     if (!hasWritten(result)) void revokeAll();
     return result;
   } catch (error) {

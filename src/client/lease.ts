@@ -175,7 +175,7 @@ async function renewOnce(
   }
 }
 
-export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs"> {
+export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs" | "skipsQueue"> {
   readonly ttlSeconds: number;
   /** The id of the new lease. If it is 0n or undefined, a random id is chosen. */
   readonly id?: bigint | undefined;
@@ -220,12 +220,16 @@ export async function requestLease(
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
 ): Promise<RenewedLease> {
   const id = chosen === 0n ? randomLeaseId() : chosen;
-  const askedMs = performance.now();
+  let askedMs = performance.now();
+  const onDequeued = (): void => {
+    askedMs = performance.now();
+  };
   const request = { TTL: BigInt(ttlSeconds), ID: id };
   try {
     const { TTL } = await connection.unary(LeaseService.method.leaseGrant, request, {
       ...call,
       kind: "idempotent write",
+      onDequeued,
     });
     return { id, ttlSeconds: Number(TTL), askedMs };
   } catch (error) {

@@ -28,6 +28,7 @@ import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { SharedIntervals } from "../shared-intervals.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
+import { CallLimiter, type CallSlot, isLimited, QUEUE_OPTIONS, type QueueOptions } from "./call-limiter.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
@@ -47,13 +48,16 @@ export interface Cancellable {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface CallOptions extends Cancellable {
+export interface CallOptions extends Cancellable, QueueOptions {
   /**
    * Determines when the call is retried. Reads and idempotent writes are retried even if their outcome is unknown.
    * Other writes are retried only if they were certainly not applied.
    */
   readonly kind: "read" | "idempotent write" | "write";
-  /** The timeout in milliseconds, or Infinity for no timeout. Default: the connection's `requestTimeoutMs`. */
+  /**
+   * The timeout in milliseconds, including any time in the client's queue, or Infinity for no timeout. Default: the
+   * connection's `requestTimeoutMs`, which does not run out while that queue makes progress.
+   */
   readonly timeoutMs?: number | undefined;
   /**
    * Whether a member that has no leader rejects the call immediately, so that it is retried on another member. Default:
@@ -86,6 +90,7 @@ const CALL_OPTIONS: OptionRules<CallOptions> = {
   requireLeader: is.flag,
   metadata: is.object,
   signal: is.signal,
+  ...QUEUE_OPTIONS,
 };
 const UNARY_METHOD = rule(
   "a unary one, such as KV.method.range",
@@ -117,8 +122,9 @@ export class Connection {
   readonly holderName: string | undefined;
   /** @internal The simulation to whose cluster this connection is redirected, or undefined if it is not redirected. */
   readonly simulatedIn: Environment | undefined;
-  /** @internal Shared by all leases and watchers of this connection. */
+  /** @internal Shared by all calls, leases and watchers of this connection. */
   readonly limiters = {
+    calls: new CallLimiter(this),
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
@@ -194,6 +200,7 @@ export class Connection {
    */
   close(): void {
     this.#end.abort();
+    this.limiters.calls.close();
     this.#members.close(Array.from(this.#cleanups, (encode) => encode()));
     this.#cleanups.clear();
     this.#bypass.close([]);
@@ -252,15 +259,25 @@ export class Connection {
     message: Uint8Array,
     options: RequestOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
-    // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
-    // may have been applied, if there was one.
-    const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
-      sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }), earlier);
+    const { calls } = this.limiters;
+    let slot: CallSlot | undefined;
+    let failure: RpcError | undefined;
     try {
+      if (isLimited(path, options))
+        slot = calls.tryAcquire(message.length) ?? (await calls.enqueue(message.length, options));
+      const timeoutMs = slot?.timeoutMs ?? options.timeoutMs ?? options.remainingMs;
+      // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
+      // may have been applied, if there was one.
+      const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
+        sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata, timeoutMs }), earlier);
       if (!this.#signIn) return await call(options.metadata);
       return await this.#signIn.withToken(options, call);
     } catch (error) {
-      throw error instanceof RpcError ? labelWithCall(error, describeCall(path, options.key)) : error;
+      if (!(error instanceof RpcError)) throw error;
+      failure = labelWithCall(error, describeCall(path, options.key));
+      throw failure;
+    } finally {
+      if (slot !== undefined) calls.release(slot, failure);
     }
   }
 

@@ -63,8 +63,7 @@ const ATTEMPT_MS_MIN = 1000;
 const STALL_MS = 100;
 /** The code and text that etcd's clients use for a timeout. */
 const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context deadline exceeded" };
-const QUEUE_TIMEOUT =
-  "the call timed out in the client's queue and was not sent; make fewer calls at once, or raise requestTimeoutMs";
+export const QUEUE_TIMEOUT = "the call timed out in the client's queue and was not sent";
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 /** The outcome of an attempt that the caller's signal aborted. */
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
@@ -219,7 +218,8 @@ async function waitForLink(
       const wasMemberBusy = link === undefined && members.isConnected;
       // The wait was for a ping, and a connection has become usable only now that the time is up.
       const wasPingLate = link !== undefined && linkFor(members, request) !== undefined;
-      if (wasMemberBusy || wasPingLate) throw new RpcError("unavailable", QUEUE_TIMEOUT);
+      if (wasMemberBusy || wasPingLate)
+        throw new RpcError("unavailable", `${QUEUE_TIMEOUT}; make fewer calls at once, or raise requestTimeoutMs`);
       throw unreachable ?? members.dialTimeoutError();
     }
     if (failure !== undefined) {
@@ -279,7 +279,8 @@ function throwIfCancelled(request: Request, indeterminate: IndeterminateError | 
   if (error !== undefined) throw indeterminate ?? error;
 }
 
-function cancellation({ closed, signal }: Request): RpcError | undefined {
+/** Returns the error for a call whose client is closed or whose signal is aborted, and otherwise undefined. */
+export function cancellation({ closed, signal }: Pick<Request, "closed" | "signal">): RpcError | undefined {
   if (closed.aborted) return closedError(closed);
   return signal?.aborted === true ? new RpcError("cancelled", "the program gave up waiting for the answer") : undefined;
 }

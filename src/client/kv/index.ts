@@ -9,6 +9,7 @@ import {
   type RangeResponse,
   type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
+import type { QueueOptions } from "../connection/call-limiter.ts";
 import type { CallOptions, Connection, RequestOptions } from "../connection/connection.ts";
 import { responsesOf } from "../connection/server-stream.ts";
 import {
@@ -28,7 +29,7 @@ import {
 import { explainLimit } from "./limits.ts";
 import type { DeleteResult, GetResult, IncrementResult, PutResult, TxnResult } from "./results.ts";
 
-type Call = Pick<CallOptions, "signal" | "timeoutMs">;
+type Call = Pick<CallOptions, "signal" | "timeoutMs"> & QueueOptions;
 
 export async function put(
   connection: Connection,

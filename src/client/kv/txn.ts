@@ -19,9 +19,9 @@ import {
   itemsOf,
   type OptionRules,
   rule,
-  signalOf,
   type ValueRule,
 } from "../arguments.ts";
+import { QUEUE_OPTIONS, type QueueOptions } from "../connection/call-limiter.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
@@ -220,6 +220,10 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
   return found?.items;
 }
 
+export interface CommitOptions extends Cancellable, Pick<QueueOptions, "skipsQueue"> {}
+
+const COMMIT_OPTIONS: OptionRules<CommitOptions> = { signal: is.signal, skipsQueue: QUEUE_OPTIONS.skipsQueue };
+
 /**
  * A transaction builder:
  * `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v")).otherwise(op.get("k")).commit()`.
@@ -272,11 +276,12 @@ export class Txn {
    * a key twice, or exceeds a limit.
    * @throws IndeterminateError if it is unknown whether the write was applied.
    */
-  async commit(options: Cancellable = {}): Promise<TxnResult> {
-    const signal = signalOf("txn.commit", options);
+  async commit(options: CommitOptions = {}): Promise<TxnResult> {
+    checkLeniently("txn.commit", options, COMMIT_OPTIONS);
+    const { signal, skipsQueue } = options;
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
     checkNesting(request);
-    return commitTxn(this.#connection, request, { kind: kindOf(request), signal });
+    return commitTxn(this.#connection, request, { kind: kindOf(request), signal, skipsQueue });
   }
 }
 

@@ -34,33 +34,38 @@ interface ContenderPut {
  */
 export async function putContender(connection: Connection, contender: ContenderPut): Promise<TxnResult> {
   const { key, value, lease, signal } = contender;
-  const askedMs = performance.now();
+  const firstAttempt = { askedMs: performance.now() };
   // `barrableLeases` tracks whether the cluster supports the combined write.
   if (!lease.isGranted && connection.barrableLeases.isLikely) {
-    const result = await putGranting(connection, contender, askedMs);
+    const result = await putGranting(connection, contender, firstAttempt);
     if (result !== undefined) return result;
   }
   // Fall back to two requests: the grant, and then the put.
-  if (!lease.isGranted) {
-    const { id, ttlSeconds } = lease;
-    const grant = await requestLease(connection, { id, ttlSeconds, signal }).catch((error: unknown) => {
+  const needsGrant = !lease.isGranted;
+  if (needsGrant) {
+    const { id, ttlSeconds, mayBeGrantedLate } = lease;
+    // If the first attempt may have granted the lease, the TTL counts from that attempt, and is already running.
+    const options = { id, ttlSeconds, signal, skipsQueue: mayBeGrantedLate };
+    const grant = await requestLease(connection, options).catch((error: unknown) => {
       if (!wasGrantedByEarlierAttempt(lease, error)) throw error;
-      return { ttlSeconds: Math.max(TTL_SECONDS_MIN, ttlSeconds) };
+      return { ttlSeconds: Math.max(TTL_SECONDS_MIN, ttlSeconds), askedMs: firstAttempt.askedMs };
     });
+    const { askedMs } = mayBeGrantedLate ? firstAttempt : grant;
     lease.granted({ ttlSeconds: grant.ttlSeconds, askedMs });
   }
   const request = requestOf(contender, op.put(key, value, { lease: lease.id }));
-  return await commitTxn(connection, request, { kind: "idempotent write", signal });
+  // A contender that has waited in the client's queue for its grant does not wait again.
+  return await commitTxn(connection, request, { kind: "idempotent write", signal, skipsQueue: needsGrant });
 }
 
 /**
  * Creates the key and grants its lease in one write. Resolves with undefined if the caller must fall back to separate
- * requests.
+ * requests. Advances `attempt.askedMs` if the write has to wait in the client's queue.
  */
 async function putGranting(
   connection: Connection,
   contender: ContenderPut,
-  askedMs: number,
+  attempt: { askedMs: number },
 ): Promise<TxnResult | undefined> {
   const { key, value, lease, signal } = contender;
   const ttlSeconds = Math.max(TTL_SECONDS_MIN, lease.ttlSeconds);
@@ -74,12 +79,15 @@ async function putGranting(
   const onUnknown = (): void => {
     lease.mayBeGrantedLate = true;
   };
+  const onDequeued = (): void => {
+    attempt.askedMs = performance.now();
+  };
   try {
-    const result = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown });
+    const result = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown, onDequeued });
     // If an earlier attempt created the key, this response has no put result. Assume the requested TTL until the first
     // renewal reports the actual TTL.
     const granted = result.responses.find((response) => response.type === "put")?.grantedTtlSeconds;
-    lease.granted({ ttlSeconds: granted ?? ttlSeconds, askedMs });
+    lease.granted({ ttlSeconds: granted ?? ttlSeconds, askedMs: attempt.askedMs });
     return result;
   } catch (error) {
     if (isLeaseMissing(error)) {

@@ -110,7 +110,7 @@ export class Counters {
     const lease = ttlSeconds === undefined ? undefined : newKeyLease(connection, ttlSeconds);
     const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
     try {
-      const result = await turn.ask((timeoutMs) => sendIncrement(connection, request, { signal, timeoutMs }));
+      const result = await turn.ask((remainingMs) => sendIncrement(connection, request, { signal, remainingMs }));
       this.#isRpcConfirmed = true;
       return result;
     } catch (error) {
@@ -141,7 +141,9 @@ export class Counters {
   /** Fetches a lease's remaining time. Members round it down to whole seconds, so this adds a second to round it up. */
   async #remainingMs(ID: bigint, signal: AbortSignal | undefined): Promise<number> {
     try {
-      const time = await this.#client.connection.unary(Lease.method.leaseTimeToLive, { ID }, { kind: "read", signal });
+      // The increment has already waited in the client's queue, and the lease could expire during a second wait.
+      const call = { kind: "read", signal, skipsQueue: true } as const;
+      const time = await this.#client.connection.unary(Lease.method.leaseTimeToLive, { ID }, call);
       const roundedUpSeconds = Math.min(Number(time.TTL) + 1, Number(time.grantedTTL));
       return 1000 * Math.max(0, roundedUpSeconds);
     } catch (error) {

@@ -16,9 +16,11 @@
 // no timers, because the calls ahead of them have earlier deadlines.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
+import { TIMEOUT_FRACTION_MIN } from "../connection/call-limiter.ts";
 import type { Connection } from "../connection/connection.ts";
 import { IndeterminateError, isOutage } from "../errors.ts";
 import { withAdvice } from "../kv/limits.ts";
+import { type Linked, LinkedList } from "../linked-list.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 
@@ -26,11 +28,6 @@ import { within } from "../within.ts";
 const KEY_TURNS_MAX = 100;
 /** While a client has this many turns in progress, each key gets only one turn at a time. */
 const CLIENT_TURNS_MAX = 1000;
-/**
- * A request gets at least this fraction of the timeout. After a long outage with a steady stream of new calls, the head
- * of the queue is always about to expire. Without a minimum, no request would last long enough to get a response.
- */
-const TIMEOUT_FRACTION_MIN = 0.1;
 const QUEUE_TIMEOUT_ADVICE =
   "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
 
@@ -43,36 +40,18 @@ class ResponseWait {
   requestsInFlight = 0;
 }
 
-interface Waiter {
+interface Waiter extends Linked<Waiter> {
   readonly canShare: () => boolean;
   /** Removes the call from the list and starts its turn. */
   readonly start: () => void;
-  previous: Waiter | undefined;
-  next: Waiter | undefined;
 }
 
-class Queue {
+/** The calls that wait for a turn, and the state of the turns in progress. */
+class Queue extends LinkedList<Waiter> {
   readonly responseWait = new ResponseWait();
   /** The number of turns in progress, and whether they are shared. */
   turns = 0;
   isShared = false;
-  /** The waiting calls, as a doubly linked list. */
-  first: Waiter | undefined;
-  last: Waiter | undefined;
-
-  append(waiter: Waiter): void {
-    waiter.previous = this.last;
-    if (this.last === undefined) this.first = waiter;
-    else this.last.next = waiter;
-    this.last = waiter;
-  }
-
-  remove({ previous, next }: Waiter): void {
-    if (previous === undefined) this.first = next;
-    else previous.next = next;
-    if (next === undefined) this.last = previous;
-    else next.previous = previous;
-  }
 }
 
 export class KeyQueues {
@@ -181,7 +160,8 @@ export class QueueTurn {
   #leftMs(): number | undefined {
     const { connection, responseWait, joinedMs } = this.#context;
     if (responseWait.sinceMs === undefined) return undefined;
-    const waitingSinceMs = Math.max(responseWait.sinceMs, joinedMs);
+    // The awaited request may still be in the connection's queue, whose progress therefore counts as a response.
+    const waitingSinceMs = Math.max(responseWait.sinceMs, joinedMs, connection.limiters.calls.restartedMs);
     const leftMs = waitingSinceMs + connection.requestTimeoutMs - performance.now();
     if (leftMs > 0) return Math.max(leftMs, TIMEOUT_FRACTION_MIN * connection.requestTimeoutMs);
     // Reuse an earlier call's error, which is more informative than a timeout. An IndeterminateError is not reused,

@@ -12,7 +12,7 @@
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
-import { compare, op, toTxnRequest } from "../kv/txn.ts";
+import { type CommitOptions, compare, op, toTxnRequest } from "../kv/txn.ts";
 import { revokeLease } from "../lease.ts";
 import { performance } from "../real-time.ts";
 import { DelayedAbort, within } from "../within.ts";
@@ -61,13 +61,15 @@ export class OnceMark {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
         // If the claim can be cancelled, it needs a lease whose id the withdrawal can bar.
-        return this.#create(grace.signal, { isBarrable: Boolean(signal) });
+        return this.#create({ signal: grace.signal }, { isBarrable: Boolean(signal) });
       });
       // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
       // that gap, and the job would still run.
       throwIfEnded(client, signal);
     } catch (error) {
-      const withdrawal = this.#mayExist ? client.txn().when(isOwn).do(removal).commit() : Promise.resolve();
+      const withdrawal = this.#mayExist
+        ? client.txn().when(isOwn).do(removal).commit({ skipsQueue: true })
+        : Promise.resolve();
       await this.#cleanUp(grace.signal, withdrawal.finally(cancelCleanup));
       throw error;
     } finally {
@@ -89,7 +91,8 @@ export class OnceMark {
     const grace = new DelayedAbort(signal, client.connection.requestTimeoutMs);
     try {
       const cancelCleanup = this.#createAtClose();
-      const attempt = () => this.#create(grace.signal);
+      // The record skips the client's queue, because a crash during that wait would repeat the job.
+      const attempt = () => this.#create({ signal: grace.signal, skipsQueue: true });
       // If this throws, no lease is revoked, because the key may be attached to any of them.
       const own = await retryThroughOutages(client, grace.signal, attempt).finally(cancelCleanup);
       if (own !== undefined) this.#unusedLeases.delete(own.lease);
@@ -102,7 +105,7 @@ export class OnceMark {
   /**
    * Tries once to create the key. Resolves with the key if it holds this caller's token, and otherwise with undefined.
    */
-  async #create(signal: AbortSignal | undefined, options?: LeaseKind): Promise<KeyValue | undefined> {
+  async #create(call: CommitOptions, options?: LeaseKind): Promise<KeyValue | undefined> {
     const { when, do: put, leases } = this.#creationParts(options);
     const read = op.get(this.#key);
     const txn = this.#client
@@ -113,7 +116,7 @@ export class OnceMark {
     this.#mayExist = true;
     // Register the leases for cleanup in case the commit throws, and unregister them once it has returned.
     for (const { id } of leases) this.#unusedLeases.add(id);
-    const { responses } = await commitExpiring(this.#client.connection, txn, { leases, signal });
+    const { responses } = await commitExpiring(this.#client.connection, txn, { leases, ...call });
     for (const { id } of leases) this.#unusedLeases.delete(id);
     const kv = responses.find((response) => response.type === "get")?.kvs[0];
     return kv?.text === this.#token ? kv : undefined;

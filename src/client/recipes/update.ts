@@ -54,7 +54,7 @@ export async function updateInTurn(
   const backoff = new ConflictBackoff(client, method, signal);
   for (;;) {
     // `turn.ask` passes what is left of the queue's timeout to its callback, which sends the request.
-    const { kvs } = await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }));
+    const { kvs } = await turn.ask((remainingMs) => range(connection, read, { signal, remainingMs }));
     const [kv] = kvs;
     const value = await unlessAborted(change(kv), signal);
     if (value === undefined) return kv;

@@ -37,7 +37,8 @@ export class WatchedHistory {
     const seen = this.#seen;
     if (this.#clusterId !== undefined && clusterId !== this.#clusterId) throw new RestoredError({ revision, seen });
     if (revision >= seen) return;
-    const { header } = await connection.unary(KV.method.range, { key, countOnly: true }, { kind: "read" });
+    const call = { kind: "read", skipsQueue: true } as const; // a burst of calls must not delay a watch
+    const { header } = await connection.unary(KV.method.range, { key, countOnly: true }, call);
     if (header !== undefined && header.revision < seen) throw new RestoredError({ revision: header.revision, seen });
   }
 }

@@ -1,0 +1,256 @@
+// Backpressure: a limit on the unary calls that a client has in flight, and a FIFO queue for the other calls.
+//
+// Problem: if an application starts 30,000 puts at once, all their timeouts run while the member works through them.
+// Most puts fail, many with an unknown outcome, and lease renewals wait behind them.
+//
+// Idea: each call needs a slot, and each response passes a slot to the next queued call. A response also restarts the
+// timeouts of all queued calls, so they fail only if the cluster stops responding. They are then known to be unsent.
+//
+// While no responses arrive, the queue sends only single calls, as probes. If a probe overtakes all calls in flight,
+// those calls are stuck, and no longer count towards the limit:
+//
+//    0.0 s   member 1 hangs, with a write in every slot
+//    0.8 s   the client switches to member 2; the writes cannot be resent, so they keep waiting for member 1
+//    1.0 s   member 2 responds to a probe, and the queue continues at full speed
+//   10.0 s   the stuck writes time out
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { onAbort } from "../abort.ts";
+import { is, type OptionRules } from "../arguments.ts";
+import { IndeterminateError, isOutage } from "../errors.ts";
+import { type Linked, LinkedList } from "../linked-list.ts";
+import { performance } from "../real-time.ts";
+import { startResponseTimer } from "../within.ts";
+import { cancellation, QUEUE_TIMEOUT } from "./request.ts";
+
+/** A number of calls, and the total size of their requests. */
+export interface Load {
+  calls: number;
+  bytes: number;
+}
+
+/** Enough to saturate a member, and little enough for the member to complete well within the request timeout. */
+export const IN_FLIGHT_MAX: Readonly<Load> = { calls: 1024, bytes: 32 * 1024 * 1024 };
+/**
+ * A request gets at least this fraction of the timeout. After a long outage with a steady stream of new calls, the head
+ * of a queue is always about to expire. Without a minimum, no request would last long enough to get a response.
+ */
+export const TIMEOUT_FRACTION_MIN = 0.1;
+const PROBE_INTERVAL_MS = 1000;
+/** How often a non-empty queue checks for timeouts. One timer for all calls keeps a large burst cheap. */
+const CHECK_INTERVAL_MS = 50;
+
+const EXEMPT_METHODS: ReadonlySet<string> = new Set([
+  // These can block for a long time, even until a later call has completed.
+  "/v3lockpb.Lock/Lock",
+  "/v3electionpb.Election/Campaign",
+  "/etcdserverpb.KV/Compact",
+  "/etcdserverpb.Maintenance/Defragment",
+  // Other clients are waiting for these.
+  "/v3lockpb.Lock/Unlock",
+  "/v3electionpb.Election/Resign",
+  "/etcdserverpb.Lease/LeaseRevoke",
+  // Authentication and health checks must also work during a burst.
+  "/etcdserverpb.Auth/Authenticate",
+  "/etcdserverpb.Maintenance/Status",
+]);
+
+export interface QueueOptions {
+  /** @internal If true, the call is sent immediately, and does not count towards the limit. */
+  readonly skipsQueue?: boolean | undefined;
+  /** @internal Called if the call had to wait in the queue, just before it is sent. */
+  readonly onDequeued?: (() => void) | undefined;
+  /** @internal What is left of the default timeout. Unlike `timeoutMs`, it restarts when the queue makes progress. */
+  readonly remainingMs?: number | undefined;
+}
+
+export const QUEUE_OPTIONS: OptionRules<QueueOptions> = {
+  skipsQueue: { ...is.flag, isInternal: true },
+  onDequeued: { ...is.callback, isInternal: true },
+  remainingMs: { ...is.milliseconds, isInternal: true },
+};
+
+interface LimitedCall extends QueueOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** A limit on the total time, including the time in the queue. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Permission to send one call. Pass it to `release` when the call has ended. */
+export interface CallSlot {
+  /** The load that includes this call. */
+  readonly load: Load;
+  readonly bytes: number;
+  /** The timeout of a call that has waited in the queue. */
+  readonly timeoutMs: number | undefined;
+}
+
+interface Waiter extends Linked<Waiter> {
+  readonly call: LimitedCall;
+  readonly bytes: number;
+  /** When the call times out, unless the default timeout applies and is restarted. */
+  readonly deadlineMs: number;
+  readonly resolve: (slot: CallSlot) => void;
+  readonly reject: (error: unknown) => void;
+  readonly stopListening: (() => void) | undefined;
+}
+
+interface LimitedConnection {
+  readonly requestTimeoutMs: number;
+  readonly ended: AbortSignal;
+}
+
+/** Whether a call needs a slot. A call that asks for no timeout is assumed to block. */
+export function isLimited(path: string, { skipsQueue, timeoutMs }: LimitedCall): boolean {
+  return skipsQueue !== true && timeoutMs !== Number.POSITIVE_INFINITY && !EXEMPT_METHODS.has(path);
+}
+
+export class CallLimiter {
+  /** The simulator lowers these limits, so that small workloads use the queue. */
+  inFlightMax = IN_FLIGHT_MAX;
+  /** When the timeouts of the queued calls last restarted, as a `performance.now` timestamp. */
+  restartedMs = Number.NEGATIVE_INFINITY;
+  private readonly connection: LimitedConnection;
+  private readonly waiters = new LinkedList<Waiter>();
+  private inFlight: Load = { calls: 0, bytes: 0 };
+  /** No queued call times out before this time, so that most checks need not visit the calls. */
+  private nextTimeoutMs = Number.POSITIVE_INFINITY;
+  private nextProbeMs = 0;
+  /** The probes in flight that were sent since the last response. */
+  private readonly probes = new Set<CallSlot>();
+  /** The most recent outage error since the last response. */
+  private outage: RpcError | undefined;
+  private cancelCheck: (() => void) | undefined;
+
+  constructor(connection: LimitedConnection) {
+    this.connection = connection;
+  }
+
+  /** Returns a slot for a request of this size, or undefined if the call must wait for one with `enqueue`. */
+  tryAcquire(bytes: number): CallSlot | undefined {
+    return this.waiters.first === undefined && this.hasFreeSlot ? this.occupy(bytes, undefined) : undefined;
+  }
+
+  /** Waits for a slot. Rejects with RpcError "cancelled", or with "unavailable" after a timeout. */
+  enqueue(bytes: number, call: LimitedCall): Promise<CallSlot> {
+    const { signal } = call;
+    const { ended, requestTimeoutMs } = this.connection;
+    const cancelled = cancellation({ closed: ended, signal });
+    if (cancelled !== undefined) return Promise.reject(cancelled);
+    const nowMs = performance.now();
+    if (this.waiters.first === undefined) {
+      this.nextProbeMs = nowMs + PROBE_INTERVAL_MS;
+      this.scheduleCheck();
+    }
+    const deadlineMs = nowMs + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
+    this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
+    const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
+    const stopListening = signal && onAbort(signal, () => this.fail(waiter));
+    const waiter = { call, bytes, deadlineMs, resolve, reject, stopListening, previous: undefined, next: undefined };
+    this.waiters.append(waiter);
+    return promise;
+  }
+
+  /** Frees the slot of a call that has ended. `error` is undefined if the call has succeeded. */
+  release(slot: CallSlot, error: RpcError | undefined): void {
+    slot.load.calls--;
+    slot.load.bytes -= slot.bytes;
+    const wasProbe = this.probes.delete(slot);
+    if (isOutage(error)) this.outage = error;
+    else if (error?.code !== "cancelled" && !(error instanceof IndeterminateError)) this.recordResponse({ wasProbe });
+    while (this.waiters.first !== undefined && this.hasFreeSlot) {
+      // During an outage, the queued calls stay unsent, so that they survive it or fail with a known outcome.
+      if (this.outage !== undefined && this.inFlight.calls > 0) return;
+      this.admit(this.waiters.first);
+    }
+  }
+
+  /** Rejects all queued calls. Call this after the connection's `ended` signal has been aborted. */
+  close(): void {
+    while (this.waiters.first !== undefined) this.fail(this.waiters.first);
+  }
+
+  private get hasFreeSlot(): boolean {
+    return this.inFlight.calls < this.inFlightMax.calls && this.inFlight.bytes < this.inFlightMax.bytes;
+  }
+
+  private occupy(bytes: number, timeoutMs: number | undefined): CallSlot {
+    this.inFlight.calls++;
+    this.inFlight.bytes += bytes;
+    return { load: this.inFlight, bytes, timeoutMs };
+  }
+
+  private recordResponse({ wasProbe }: { readonly wasProbe: boolean }): void {
+    // The slots of the stuck calls refer to the old object, so releasing them later does not affect the new count.
+    if (wasProbe) this.inFlight = { calls: 0, bytes: 0 };
+    if (this.probes.size > 0) this.probes.clear();
+    this.outage = undefined;
+    if (this.waiters.first !== undefined) this.restartTimeouts();
+  }
+
+  private restartTimeouts(): void {
+    this.restartedMs = performance.now();
+    this.nextProbeMs = this.restartedMs + PROBE_INTERVAL_MS;
+  }
+
+  private deadlineOf({ call, deadlineMs }: Waiter): number {
+    if (call.timeoutMs !== undefined) return deadlineMs;
+    return Math.max(deadlineMs, this.restartedMs + this.connection.requestTimeoutMs);
+  }
+
+  /** Gives a queued call a slot, or rejects the call if it has no time left. */
+  private admit(waiter: Waiter, { isProbe = false } = {}): void {
+    const leftMs = this.deadlineOf(waiter) - performance.now();
+    if (leftMs <= 0) return this.fail(waiter);
+    const minimumMs = waiter.call.timeoutMs === undefined ? TIMEOUT_FRACTION_MIN * this.connection.requestTimeoutMs : 0;
+    const slot = this.occupy(waiter.bytes, Math.max(leftMs, minimumMs));
+    if (isProbe) this.probes.add(slot);
+    this.remove(waiter);
+    waiter.call.onDequeued?.();
+    waiter.resolve(slot);
+  }
+
+  /** Rejects a queued call that was cancelled or has timed out. */
+  private fail(waiter: Waiter): void {
+    this.remove(waiter);
+    waiter.reject(cancellation({ closed: this.connection.ended, signal: waiter.call.signal }) ?? this.timeoutError());
+  }
+
+  private timeoutError(): RpcError {
+    const cause = this.outage === undefined ? "" : `; an earlier call failed with: ${this.outage.message}`;
+    return new RpcError("unavailable", `${QUEUE_TIMEOUT}, so it can be retried${cause}`);
+  }
+
+  private remove(waiter: Waiter): void {
+    this.waiters.remove(waiter);
+    waiter.stopListening?.();
+    if (this.waiters.first === undefined) this.cancelCheck?.();
+  }
+
+  private scheduleCheck(): void {
+    const dueMs = performance.now() + CHECK_INTERVAL_MS;
+    this.cancelCheck = startResponseTimer(CHECK_INTERVAL_MS, () => this.check(dueMs));
+  }
+
+  /** Rejects the calls that have timed out, and sends a probe if one is due. */
+  private check(dueMs: number): void {
+    const nowMs = performance.now();
+    // Starting a very large burst stalls the event loop, and no response can be read during a stall.
+    const hasStalled = nowMs - dueMs > this.connection.requestTimeoutMs / 2;
+    if (hasStalled) this.restartTimeouts();
+    if (nowMs >= this.nextTimeoutMs) this.failExpired(nowMs);
+    if (this.waiters.first === undefined) return;
+    this.scheduleCheck();
+    if (nowMs < this.nextProbeMs) return;
+    this.nextProbeMs = nowMs + PROBE_INTERVAL_MS;
+    this.admit(this.waiters.first, { isProbe: true });
+  }
+
+  private failExpired(nowMs: number): void {
+    this.nextTimeoutMs = Number.POSITIVE_INFINITY;
+    for (let waiter = this.waiters.first; waiter !== undefined; waiter = waiter.next) {
+      const deadlineMs = this.deadlineOf(waiter);
+      if (deadlineMs <= nowMs) this.fail(waiter);
+      else this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
+    }
+  }
+}
