@@ -659,6 +659,7 @@ export class Client implements AsyncDisposable {
     // The TTL is validated and rounded in the same way as for `client.lease`.
     const { ttlSeconds } = grantOptionsOf("client.lease", options.ttlSeconds ?? LOCK_TTL_SECONDS, {});
     warnOfMilliseconds(ttlSeconds);
-    return new KeptLease(this.connection, { id: this.connection.lockLeaseId?.() ?? randomLeaseId(), ttlSeconds });
+    const id = this.connection.lockLeaseId?.() ?? randomLeaseId();
+    return new KeptLease(this.connection, { id, ttlSeconds }, { hasGeneratedId: true });
   }
 }

@@ -8,6 +8,7 @@ import {
 } from "../protocol/etcd/proto/index.ts";
 import { UNNEEDED } from "./abort.ts";
 import { checkLeniently, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
+import { isWorthRetrying } from "./connection/cleanup-retries.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import type { Token } from "./connection/sign-in.ts";
 import { errorNameOf, etcdTextOf } from "./error-names.ts";
@@ -220,6 +221,8 @@ export async function requestLease(
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
 ): Promise<RenewedLease> {
   const id = chosen === 0n ? randomLeaseId() : chosen;
+  // If the application reuses the id of a lease that it has revoked, a late retry must not revoke the new lease.
+  connection.stopRetryingCleanup(id);
   let askedMs = performance.now();
   const onDequeued = (): void => {
     askedMs = performance.now();
@@ -264,6 +267,8 @@ export class KeptLease implements AsyncDisposable {
    * must then bar (block) its id, so that the delayed put cannot grant the lease again.
    */
   mayBeGrantedLate = false;
+  /** @internal Whether the client generated the id. The application may reuse an id that it has supplied. */
+  readonly hasGeneratedId: boolean;
 
   /**
    * @internal Starts renewing a granted lease. For a lease that does not exist yet, omit `askedMs` and call `granted`
@@ -272,9 +277,11 @@ export class KeptLease implements AsyncDisposable {
   constructor(
     connection: Connection,
     { id, ttlSeconds, askedMs }: Omit<RenewedLease, "askedMs"> & Partial<RenewedLease>,
+    { hasGeneratedId = false } = {},
   ) {
     this.#connection = connection;
     this.id = id;
+    this.hasGeneratedId = hasGeneratedId;
     this.ttlSeconds = ttlSeconds;
     if (askedMs !== undefined) this.granted({ ttlSeconds, askedMs });
   }
@@ -295,7 +302,8 @@ export class KeptLease implements AsyncDisposable {
    * Rejects as other writes do.
    */
   static async grant(connection: Connection, options: GrantOptions): Promise<KeptLease> {
-    return new KeptLease(connection, await requestLease(connection, options));
+    const hasGeneratedId = (options.id ?? 0n) === 0n;
+    return new KeptLease(connection, await requestLease(connection, options), { hasGeneratedId });
   }
 
   /**
@@ -322,7 +330,8 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * Revokes the lease, and deletes all keys attached to it. It is not an error if the lease no longer exists.
+   * Revokes the lease, and deletes all keys attached to it. It is not an error if the lease no longer exists. If the
+   * cluster is unavailable, the client keeps trying in the background, unless you chose the id of the lease.
    * @throws RpcError if the cluster is unavailable or rejects the request.
    * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
    * after its TTL.
@@ -332,7 +341,9 @@ export class KeptLease implements AsyncDisposable {
     this.detach();
     // Closing the client cancels the call below, so `client.close()` must then send the revocation itself.
     const cancelCleanup = this.revokeAtClose();
-    await revokeLease(this.#connection, this.id, { signal, bars: this.mayBeGrantedLate }).finally(cancelCleanup);
+    const retriesInBackground = this.hasGeneratedId && signal?.aborted !== true;
+    const revocation = { signal, bars: this.mayBeGrantedLate, retriesInBackground };
+    await revokeLease(this.#connection, this.id, revocation).finally(cancelCleanup);
   }
 
   /** @internal Stops renewing, and prevents the lease's expiry from aborting `lost`. */
@@ -374,6 +385,11 @@ interface Barring {
   readonly bars?: boolean;
 }
 
+interface RevokeOptions extends Cancellable, Barring {
+  /** If true, the revocation continues in the background after the call has failed with a temporary error. */
+  readonly retriesInBackground?: boolean;
+}
+
 function revocationOf(id: bigint, { bars }: Barring): { readonly ID: bigint; readonly bar?: boolean } {
   return bars === true ? { ID: id, bar: true } : { ID: id };
 }
@@ -382,11 +398,13 @@ function revocationOf(id: bigint, { bars }: Barring): { readonly ID: bigint; rea
  * Revokes a lease, and succeeds if it no longer exists. The request is retried even if its outcome is unknown, because
  * clients that wait for a lock would otherwise have to wait for the whole TTL.
  */
-export async function revokeLease(connection: Connection, id: bigint, options: Cancellable & Barring): Promise<void> {
+export async function revokeLease(connection: Connection, id: bigint, options: RevokeOptions): Promise<void> {
   const call = { kind: "idempotent write", signal: options.signal } as const;
   try {
     await connection.unary(LeaseService.method.leaseRevoke, revocationOf(id, options), call);
   } catch (error) {
+    if (options.retriesInBackground && isWorthRetrying(error))
+      connection.retryCleanup(id, LeaseService.method.leaseRevoke, revocationOf(id, options));
     if (!(error instanceof RpcError) || error.code !== "not-found") throw error;
   }
 }

@@ -5,13 +5,23 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time
 /** The maximum delay of a timer. Node replaces a longer one with 1 ms. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
+export interface Background {
+  /** If true, the timers and sockets of this work do not keep the process alive. */
+  readonly isBackground?: boolean | undefined;
+}
+
+interface WaitOptions extends Background {
+  readonly timeMs: number;
+  readonly signals: readonly (AbortSignal | undefined)[];
+}
+
 /**
  * Waits for `promise`, but resolves with undefined as soon as a signal is aborted or the deadline `timeMs` (a
  * `performance.now` timestamp) is reached. If `promise` is undefined, this is a cancellable sleep.
  */
 export function within<T>(
   promise: Promise<T> | undefined,
-  { timeMs, signals }: { readonly timeMs: number; readonly signals: readonly (AbortSignal | undefined)[] },
+  { timeMs, signals, isBackground }: WaitOptions,
 ): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {
@@ -23,6 +33,7 @@ export function within<T>(
     const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may fire 1 ms early
     // A deadline that is too distant for a timer, such as Infinity, is treated as no deadline.
     const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(giveUp, Math.max(0, leftMs));
+    if (isBackground) timer?.unref();
     const listeners = signals.map((signal) => signal && onAbort(signal, giveUp));
     promise?.then(
       (value) => end(() => resolve(value)),
@@ -37,12 +48,13 @@ export function within<T>(
  * After an event-loop stall, the response may already be in the socket, so `setImmediate` lets Node poll for I/O before
  * the timeout is reported.
  */
-export function startResponseTimer(timeoutMs: number, onTimeout: () => void): () => void {
+export function startResponseTimer(timeoutMs: number, onTimeout: () => void, options?: Background): () => void {
   let isCancelled = false;
   const expire = (): void => {
     if (!isCancelled) onTimeout();
   };
   const timer = setTimeout(() => setImmediate(expire), Math.min(timeoutMs, TIMER_MS_MAX));
+  if (options?.isBackground) timer.unref();
   return () => {
     isCancelled = true;
     clearTimeout(timer);

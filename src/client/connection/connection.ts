@@ -28,14 +28,16 @@ import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { SharedIntervals } from "../shared-intervals.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
+import type { Background } from "../within.ts";
 import { CallLimiter, type CallSlot, isLimited, QUEUE_OPTIONS, type QueueOptions } from "./call-limiter.ts";
+import { type Cleanup, type CleanupId, CleanupRetries } from "./cleanup-retries.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
 import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
-import { type CleanupRequest, PickFirst } from "./pick-first.ts";
+import { PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn, type Token } from "./sign-in.ts";
@@ -68,7 +70,7 @@ export interface CallOptions extends Cancellable, QueueOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
-export type RequestOptions = CallOptions & Pick<Request, "onUnknown">;
+export type RequestOptions = CallOptions & Pick<Request, "onUnknown" | "isBackground">;
 
 /** `Connection.duplex` describes these options. */
 interface StreamOptions extends Omit<CallOptions, "kind"> {
@@ -97,6 +99,8 @@ const UNARY_METHOD = rule(
   (value) => isObject(value) && Reflect.get(value, "methodKind") === "unary",
 );
 
+const CLEANUP_RETRY: RequestOptions = { kind: "idempotent write", skipsQueue: true, isBackground: true };
+
 const DIAL_TIMEOUT_MS = 2000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_TIME_MS = 300;
@@ -113,6 +117,8 @@ export class Connection {
   readonly #members: PickFirst;
   /** A second connection, opened on first use, for urgent streams that must not wait behind calls on `#members`. */
   readonly #bypass: PickFirst;
+  /** A third connection, opened on first use, for `#retries`. It does not keep the process alive. */
+  readonly #background: PickFirst;
   readonly #dialTimeoutMs: number;
   /** The default timeout of a call, in milliseconds. */
   readonly requestTimeoutMs: number;
@@ -144,9 +150,15 @@ export class Connection {
   /** Delivers stream errors in batches, so that losing thousands of streams does not block the event loop. */
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
+  /** Separate from `#signIn`, because the process must stay alive while an ordinary call waits for a token. */
+  readonly #backgroundSignIn: SignIn | undefined;
   readonly #end = new AbortController();
   /** Each function encodes a request that `close` sends (see `atClose`). */
-  readonly #cleanups = new Set<() => CleanupRequest>();
+  readonly #cleanups = new Set<() => Cleanup>();
+  readonly #retries = new CleanupRetries(
+    ({ path, message }, signal) => this.request(path, message, { ...CLEANUP_RETRY, signal }),
+    this.#end.signal,
+  );
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /**
@@ -162,7 +174,8 @@ export class Connection {
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     const { credentials } = options;
-    this.#signIn = credentials && new SignIn(() => this.#authenticate(credentials));
+    this.#signIn = credentials && new SignIn(() => this.#authenticate(credentials, { isBackground: false }));
+    this.#backgroundSignIn = credentials && new SignIn(() => this.#authenticate(credentials, { isBackground: true }));
     this.lateAfterMs = options.dialKeepAliveTimeMs ?? KEEP_ALIVE_TIME_MS;
     this.holderName = options.holderName;
     const dialing = {
@@ -174,6 +187,7 @@ export class Connection {
     };
     this.#members = new PickFirst(dialing);
     this.#bypass = new PickFirst(dialing);
+    this.#background = new PickFirst({ ...dialing, isBackground: true });
   }
 
   /** @internal Returns the current auth token, authenticating if necessary. Returns undefined without credentials. */
@@ -201,9 +215,12 @@ export class Connection {
   close(): void {
     this.#end.abort();
     this.limiters.calls.close();
-    this.#members.close(Array.from(this.#cleanups, (encode) => encode()));
+    const cleanups = [...Array.from(this.#cleanups, (encode) => encode()), ...this.#retries.pending];
+    const metadata = this.#signIn?.lastMetadata;
+    this.#members.close(cleanups.map(({ path, message }) => ({ path, message, metadata })));
     this.#cleanups.clear();
     this.#bypass.close([]);
+    this.#background.close([]);
   }
 
   /**
@@ -220,13 +237,26 @@ export class Connection {
    * in a lock's queue. Returns the function that unregisters it.
    */
   atClose<I extends DescMessage>(method: DescMethodUnary<I, DescMessage>, request: MessageInitShape<I>): () => void {
-    const cleanup = (): CleanupRequest => ({
-      path: pathOf(method),
-      message: toBinary(method.input, create(method.input, request)),
-      metadata: this.#signIn?.lastMetadata,
-    });
+    const cleanup = (): Cleanup => cleanupOf(method, request);
     this.#cleanups.add(cleanup);
     return () => void this.#cleanups.delete(cleanup);
+  }
+
+  /**
+   * @internal Retries a failed cleanup request in the background (see cleanup-retries.ts). If it is still pending when
+   * the client is closed, `close()` sends it.
+   */
+  retryCleanup<I extends DescMessage>(
+    id: CleanupId,
+    method: DescMethodUnary<I, DescMessage>,
+    request: MessageInitShape<I>,
+  ): void {
+    this.#retries.add(id, cleanupOf(method, request));
+  }
+
+  /** @internal Stops the retries that `retryCleanup` has started for `id`, if there are any. */
+  stopRetryingCleanup(id: CleanupId): void {
+    this.#retries.cancel(id);
   }
 
   /**
@@ -269,9 +299,10 @@ export class Connection {
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.
       const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
-        sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata, timeoutMs }), earlier);
-      if (!this.#signIn) return await call(options.metadata);
-      return await this.#signIn.withToken(options, call);
+        this.#send(this.#requestOf(path, message, { ...options, metadata, timeoutMs }), earlier);
+      const signIn = options.isBackground ? this.#backgroundSignIn : this.#signIn;
+      if (!signIn) return await call(options.metadata);
+      return await signIn.withToken(options, call);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       failure = labelWithCall(error, describeCall(path, options.key));
@@ -380,11 +411,15 @@ export class Connection {
     });
   }
 
-  async #authenticate({ user: name, password }: Credentials): Promise<string> {
+  async #authenticate({ user: name, password }: Credentials, { isBackground }: Background): Promise<string> {
     const { authenticate } = Auth.method;
     const message = toBinary(authenticate.input, create(authenticate.input, { name, password }));
-    const request = this.#requestOf(pathOf(authenticate), message, { kind: "read" });
-    return fromBinary(authenticate.output, await sendWithRetries(this.#members, request)).token;
+    const request = this.#requestOf(pathOf(authenticate), message, { kind: "read", isBackground });
+    return fromBinary(authenticate.output, await this.#send(request)).token;
+  }
+
+  #send(request: Request, earlier?: IndeterminateError): Promise<Uint8Array> {
+    return sendWithRetries(request.isBackground ? this.#background : this.#members, request, earlier);
   }
 
   #requestOf(path: string, message: Uint8Array, options: RequestOptions): Request {
@@ -400,6 +435,7 @@ export class Connection {
       deadlineMs,
       signal: options.signal,
       onUnknown: options.onUnknown,
+      isBackground: options.isBackground,
       closed: this.#end.signal,
     };
   }
@@ -434,6 +470,13 @@ function checkRequest(method: DescMethodUnary, request: object): void {
     if (scalar !== ScalarType.BYTES || typeof Reflect.get(request, localName) !== "string") continue;
     throw new TypeError(`connection.unary: ${localName} must be bytes; convert the string with Buffer.from()`);
   }
+}
+
+function cleanupOf<I extends DescMessage>(
+  method: DescMethodUnary<I, DescMessage>,
+  request: MessageInitShape<I>,
+): Cleanup {
+  return { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
 }
 
 /** Returns the gRPC path of a method: "/package.Service/Method". */

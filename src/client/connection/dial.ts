@@ -3,6 +3,7 @@
 import type { Endpoint } from "../endpoint.ts";
 import { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
+import type { Background } from "../within.ts";
 import { firstOf } from "./first-of.ts";
 import type { Network } from "./network.ts";
 
@@ -22,7 +23,7 @@ export interface MemberLink {
   destroy(): void;
 }
 
-export interface DialOptions extends LivenessOptions {
+export interface DialOptions extends LivenessOptions, Background {
   readonly network: Network;
   /** How long to wait for an address to respond before trying the next address in parallel. */
   readonly staggerMs: number;
@@ -39,7 +40,7 @@ export interface DialOptions extends LivenessOptions {
  * same order.
  */
 export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<MemberLink> {
-  const { network, staggerMs, lastAddresses } = options;
+  const { network, staggerMs, lastAddresses, isBackground } = options;
   const endpointAttempts = endpoints.map((endpoint) => async (signal: AbortSignal) => {
     const addresses = [...(await network.addressesOf(endpoint, signal))];
     // Addresses that are not in `lastAddresses` have index -1, so they sort first.
@@ -49,12 +50,12 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
       const isOnlyOne = endpoints.length === 1 && addresses.length === 1;
       return { channel, endpoint, text: endpoint.text, address, isOnlyOne, destroy: () => channel.destroy() };
     });
-    return firstOf(addressAttempts, { delayMs: staggerMs, signal }).catch((error: unknown) => {
+    return firstOf(addressAttempts, { delayMs: staggerMs, signal, isBackground }).catch((error: unknown) => {
       // Report one error per endpoint: the error of its first address.
       throw error instanceof AggregateError ? error.errors[0] : error;
     });
   });
-  return firstOf(endpointAttempts, { delayMs: staggerMs, signal: options.signal });
+  return firstOf(endpointAttempts, { delayMs: staggerMs, signal: options.signal, isBackground });
 }
 
 type Target = Pick<MemberLink, "endpoint" | "address">;
@@ -66,13 +67,14 @@ export function isSameTarget(one: Target, other: Target): boolean {
 
 /** Connects, and resolves when the server's settings have arrived. */
 function handshake(endpoint: Endpoint, address: string, options: DialOptions): Promise<Channel> {
-  const { network, signal, pingAfterMs, silentAfterMs } = options;
+  const { network, signal, pingAfterMs, silentAfterMs, isBackground } = options;
   const { promise, resolve, reject } = Promise.withResolvers<Channel>();
   const { stream, explain } = network.connect(endpoint, address);
   let isReady = false;
   const channel: Channel = new Channel(stream, {
     pingAfterMs,
     silentAfterMs,
+    isBackground,
     ready: () => {
       isReady = true;
       signal.removeEventListener("abort", abort);

@@ -1,6 +1,7 @@
 // A staggered race of attempts, as in Happy Eyeballs (RFC 8305): the first success wins.
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
+import type { Background } from "../within.ts";
 
 /** A result that must be destroyed if it loses the race. */
 export interface Destroyable {
@@ -16,7 +17,7 @@ export type Try<T> = (signal: AbortSignal) => Promise<T>;
  */
 export function firstOf<T extends Destroyable>(
   tries: readonly Try<T>[],
-  { delayMs, signal }: { readonly delayMs: number; readonly signal: AbortSignal },
+  { delayMs, signal, isBackground }: Background & { readonly delayMs: number; readonly signal: AbortSignal },
 ): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   // Aborted as soon as the outcome is decided, which cancels the remaining attempts.
@@ -33,6 +34,7 @@ export function firstOf<T extends Destroyable>(
     if (attempt === undefined || race.signal.aborted) return;
     started++;
     timer = setTimeout(startNext, delayMs);
+    if (isBackground) timer.unref();
     attempt(race.signal).then(onSuccess, (error: unknown) => {
       errors[index] = error;
       failed++;

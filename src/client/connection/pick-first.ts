@@ -10,14 +10,14 @@ import { UnreachableError } from "../errors.ts";
 import type { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
 import { performance } from "../real-time.ts";
-import { startResponseTimer, within } from "../within.ts";
+import { type Background, startResponseTimer, within } from "../within.ts";
 import { CallQueue, type QueuedCall } from "./call-queue.ts";
 import { dial, isSameTarget, type MemberLink } from "./dial.ts";
 import type { Network } from "./network.ts";
 import { headersOf } from "./request-headers.ts";
 import { unreached } from "./unreached.ts";
 
-export interface PickFirstOptions extends LivenessOptions {
+export interface PickFirstOptions extends LivenessOptions, Background {
   /** The endpoints, in the order in which they are tried. There must be at least one. */
   readonly endpoints: readonly Endpoint[];
   readonly network: Network;
@@ -146,15 +146,16 @@ export class PickFirst {
    */
   async #shareConnections(): Promise<void> {
     this.#queue.admit(this.link?.channel.freeStreams ?? 0);
+    const { isBackground } = this.#options;
     // Sleep until the pause is over or the client is closed.
-    await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
+    await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal], isBackground });
   }
 
   async #dial(): Promise<MemberLink | UnreachableError> {
     const endpoints = this.#endpoints;
     this.#options.network.refresh();
     const end = new LinkedAbort([this.#end.signal]);
-    const cancelTimer = startResponseTimer(this.#options.dialTimeoutMs, () => end.abort());
+    const cancelTimer = startResponseTimer(this.#options.dialTimeoutMs, () => end.abort(), this.#options);
     try {
       const link = await dial(endpoints, {
         ...this.#options,

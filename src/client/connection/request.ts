@@ -27,12 +27,12 @@ import type { CallFailure } from "../grpc/outcome.ts";
 import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
-import { startResponseTimer, TIMER_MS_MAX, within } from "../within.ts";
+import { type Background, startResponseTimer, TIMER_MS_MAX, within } from "../within.ts";
 import type { MemberLink } from "./dial.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
 
-export interface Request {
+export interface Request extends Background {
   /** The gRPC method path: "/package.Service/Method". */
   readonly path: string;
   readonly message: Uint8Array;
@@ -185,7 +185,7 @@ async function waitForLink(
   request: Request,
   { indeterminate, refusal }: EarlierAttempts,
 ): Promise<void> {
-  const { deadlineMs, isUrgent = false } = request;
+  const { deadlineMs, isUrgent = false, isBackground } = request;
   const signals = [request.signal, request.closed];
   const beganMs = performance.now();
   const dialTimeoutMs = request.dialDeadlineMs - beganMs;
@@ -198,12 +198,12 @@ async function waitForLink(
     let failure: UnreachableError | undefined;
     if (link === undefined) {
       const queued = members.enqueue({ isUrgent });
-      failure = await within(queued.admitted, { timeMs: giveUpAtMs, signals });
+      failure = await within(queued.admitted, { timeMs: giveUpAtMs, signals, isBackground });
       queued.leave();
     } else {
       // A stream is free, but a ping must first confirm that the connection is alive.
       const pinged = link.channel.prove().then(() => undefined);
-      await within(pinged, { timeMs: giveUpAtMs, signals });
+      await within(pinged, { timeMs: giveUpAtMs, signals, isBackground });
     }
     throwIfCancelled(request, indeterminate);
     // Remember the error, because the next search may not finish before the timeout.
@@ -255,12 +255,13 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     const startTimer = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
       const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined; // too long for a timer, so wait indefinitely
-      return startResponseTimer(waitMs, () => {
+      const onTimeout = (): void => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
         if (isRepeatable && stream.hasResponse) cancelTimer = startTimer({ isRepeatable: false });
         else stop(TIMED_OUT);
-      });
+      };
+      return startResponseTimer(waitMs, onTimeout, request);
     };
     const hasOtherAddress = !isOnlyOne;
     let cancelTimer = startTimer({ isRepeatable: isSafeToResend && hasOtherAddress });
@@ -286,10 +287,10 @@ export function cancellation({ closed, signal }: Pick<Request, "closed" | "signa
 }
 
 /** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */
-async function pause(tries: number, { signal, closed, deadlineMs }: Request): Promise<void> {
+async function pause(tries: number, { signal, closed, deadlineMs, isBackground }: Request): Promise<void> {
   if (tries < BACKOFF_FROM_TRIES) return;
   const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
-  await within(undefined, { timeMs: endMs, signals: [signal, closed] });
+  await within(undefined, { timeMs: endMs, signals: [signal, closed], isBackground });
 }
 
 function pauseMs(tries: number): number {

@@ -6,7 +6,7 @@ import { assert, TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../protocol/http2/index.ts";
 import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
 import { NOT_HTTP2 } from "../tls/connection-problem.ts";
-import { TIMER_MS_MAX } from "../within.ts";
+import { type Background, TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
 import { UnansweredCalls } from "./unanswered-calls.ts";
 import { type CallOutcome, UnaryCall } from "./unary-call.ts";
@@ -14,7 +14,7 @@ import { type CallOutcome, UnaryCall } from "./unary-call.ts";
 /** A socket, or any other byte stream. */
 type ByteStream = Duplex & { ref?(): void; unref?(): void };
 
-export interface ChannelOptions extends LivenessOptions {
+export interface ChannelOptions extends LivenessOptions, Background {
   /** Called when the server's settings have arrived: calls can be made. */
   readonly ready: () => void;
   /**
@@ -100,6 +100,7 @@ export class Channel {
       },
       closed: (stream) => this.#streamClosed(stream),
     });
+    if (options.isBackground) socket.unref?.();
     socket.on("data", (bytes: Uint8Array) => this.#received(bytes));
     socket.on("drain", () => this.#scheduleWrite());
     socket.on("error", (error) => this.#fail(error));
@@ -158,7 +159,7 @@ export class Channel {
       this.#ping();
     }
     this.#proof ??= Promise.withResolvers();
-    this.#socket.ref?.();
+    this.#keepProcessAlive();
     return this.#proof.promise;
   }
 
@@ -216,6 +217,8 @@ export class Channel {
     const allowed = requests.slice(0, this.freeStreams);
     for (const { headers, message } of allowed)
       this.call(headers, message, { isMovable: false, finished: () => undefined });
+    // Write now, despite any backpressure, because the process may exit before a scheduled write.
+    this.#writeOutput();
     this.#destroyAfterTimeout();
     this.retire();
     return allowed.length;
@@ -243,13 +246,18 @@ export class Channel {
   #destroyAfterTimeout(): void {
     if (this.#socket.destroyed) return;
     const closeTimer = setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS);
+    if (this.#options.isBackground) closeTimer.unref();
     this.#socket.once("close", () => clearTimeout(closeTimer));
+  }
+
+  #keepProcessAlive(): void {
+    if (!this.#options.isBackground) this.#socket.ref?.();
   }
 
   #open(headers: Uint8Array, listener: ResponseListener, kind: StreamKind): ClientStream {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
-    if (this.#streams.size === 0) this.#socket.ref?.();
+    if (this.#streams.size === 0) this.#keepProcessAlive();
     if (kind !== "stream") this.#calls++;
     // Calls and the first stream expect prompt "answers". Further streams are given more time to "start".
     const isAdditionalStream = kind === "stream" && this.#streams.size > 0;
@@ -308,7 +316,11 @@ export class Channel {
 
   #write(): void {
     this.#isWriteScheduled = false;
-    if (this.#socket.writableNeedDrain || !this.#socket.writable) return;
+    if (!this.#socket.writableNeedDrain) this.#writeOutput();
+  }
+
+  #writeOutput(): void {
+    if (!this.#socket.writable) return;
     const chunks = this.#connection.takeOutput();
     if (chunks.length > 1) this.#socket.cork();
     for (const chunk of chunks) this.#socket.write(chunk);

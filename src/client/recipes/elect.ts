@@ -32,7 +32,7 @@ export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>
       // If the lock was lost, ignore the error and compete for the lock again.
       if (!lock.lost.aborted) throw error;
     } finally {
-      // A failed release must not hide the task's outcome. The lock then expires with its lease.
+      // A failed release must not hide the task's outcome. The release is retried in the background.
       await lock.release().catch(() => undefined);
     }
   }

@@ -118,7 +118,7 @@ export class Lock implements Turn, AsyncDisposable {
 
   /**
    * Releases the lock by revoking its lease, which deletes all keys attached to that lease. It is not an error if the
-   * lock has already been released or lost.
+   * lock has already been released or lost. If the cluster is unavailable, the client keeps trying in the background.
    * @throws RpcError if the cluster is unavailable or rejects the request.
    * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
    * after its TTL.
@@ -173,8 +173,8 @@ export function lockArguments(
 }
 
 /**
- * Runs `action`, and releases the lock. A failed release doesn't hide the action's outcome: renewals have stopped, so
- * the lock expires.
+ * Runs `action`, and releases the lock. A failed release doesn't hide the action's outcome, and is retried in the
+ * background.
  */
 export async function whileHeld<T>(lock: Lock, action: LockedAction<T>): Promise<T> {
   try {

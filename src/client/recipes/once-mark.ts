@@ -10,9 +10,10 @@
 // of its attempts and bars (blocks) their ids, so that the cluster rejects an attempt that arrives late (see
 // db/mvcc/barred-ids.ts).
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
+import { isWorthRetrying } from "../connection/cleanup-retries.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
-import { type CommitOptions, compare, op, toTxnRequest } from "../kv/txn.ts";
+import { type CommitOptions, type Comparison, compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
 import { revokeLease } from "../lease.ts";
 import { performance } from "../real-time.ts";
 import { DelayedAbort, within } from "../within.ts";
@@ -67,9 +68,7 @@ export class OnceMark {
       // that gap, and the job would still run.
       throwIfEnded(client, signal);
     } catch (error) {
-      const withdrawal = this.#mayExist
-        ? client.txn().when(isOwn).do(removal).commit({ skipsQueue: true })
-        : Promise.resolve();
+      const withdrawal = this.#mayExist ? this.#withdraw(isOwn, removal) : Promise.resolve();
       await this.#cleanUp(grace.signal, withdrawal.finally(cancelCleanup));
       throw error;
     } finally {
@@ -122,6 +121,17 @@ export class OnceMark {
     return kv?.text === this.#token ? kv : undefined;
   }
 
+  /** Deletes the key if it holds this caller's token. After a temporary failure, keeps trying in the background. */
+  async #withdraw(isOwn: Comparison, removal: Operation): Promise<void> {
+    const client = this.#client;
+    try {
+      await client.txn().when(isOwn).do(removal).commit({ skipsQueue: true });
+    } catch (error) {
+      if (!isWorthRetrying(error)) throw error;
+      client.connection.retryCleanup(this.#token, KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
+    }
+  }
+
   /** Makes `client.close()` send a last attempt, until the returned function is called. */
   #createAtClose(): () => void {
     const { connection } = this.#client;
@@ -152,7 +162,8 @@ export class OnceMark {
    * CLEANUP_MS for the revocations and for `withdrawal`.
    */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
-    const revocations = [...this.#unusedLeases].map((id) => revokeLease(this.#client.connection, id, { bars: true }));
+    const options = { bars: true, retriesInBackground: true };
+    const revocations = [...this.#unusedLeases].map((id) => revokeLease(this.#client.connection, id, options));
     const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });
   }

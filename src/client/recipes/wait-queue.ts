@@ -105,8 +105,10 @@ async function contend(
     group?.leave();
     const mayLeaseExist = lease.isGranted || lease.mayBeGrantedLate;
     const mustRevoke = acquisition === undefined && mayLeaseExist;
-    // If the revocation fails, the cleanup stays registered, so that `client.close()` tries again.
-    if (mustRevoke) lease.revoke().then(cancelCleanup, () => undefined);
+    // A failed revocation of a generated id is retried in the background. For any other id, the cleanup stays
+    // registered, so that `client.close()` tries again.
+    const onFailure = lease.hasGeneratedId ? cancelCleanup : () => undefined;
+    if (mustRevoke) lease.revoke().then(cancelCleanup, onFailure);
     else cancelCleanup();
     end[Symbol.dispose]();
   }
