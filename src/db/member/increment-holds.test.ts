@@ -10,15 +10,21 @@ function stage({ isPermitted = true } = {}) {
   const holds = new IncrementHolds(clock, () => isPermitted);
   const observer = holds.observing(undefined);
   const incrementOf = (key: string) => ({ type: "increment", request: { key: encodeText(key), delta: 1 } }) as const;
-  const swap = ({ succeeded = false, operand = 1 } = {}): void => {
-    const compare = [{ key: encodeText("n"), target: "mod", result: "equal", operand }] as const;
+  let count = 0;
+  /** A number is compared with the counter's revision, and a string with its value. */
+  const swap = ({ succeeded = false, operand = 1 }: { succeeded?: boolean; operand?: number | string } = {}): void => {
+    const expected =
+      typeof operand === "string"
+        ? ({ target: "value", operand: encodeText(operand) } as const)
+        : ({ target: "mod", operand } as const);
+    const compare = [{ key: encodeText("n"), result: "equal", ...expected }] as const;
     observer.applied?.(
       { type: "txn", request: { compare, success: [], failure: [] } },
       { type: "txn", revision: 2, succeeded, responses: [] },
     );
   };
-  const conflict = (operand = 1): void => {
-    observer.applied?.(incrementOf("n"), { type: "increment", revision: 2, value: 1, lease: 0n });
+  const conflict = (operand: number | string = count + 1): void => {
+    observer.applied?.(incrementOf("n"), { type: "increment", revision: 2, value: ++count, lease: 0n });
     swap({ operand });
   };
   const wait = (key = "n") => holds.before(undefined).roomFor(incrementOf(key));
@@ -41,6 +47,12 @@ test("the second conflict holds a key's increments until a swap succeeds or the 
   }
 });
 
+test("a retried comparison of the value holds increments, even beside a constant condition", () => {
+  const { conflict, wait } = stage();
+  for (const operand of ["0", "100", "2"]) conflict(operand);
+  assert.notEqual(wait(), undefined);
+});
+
 test("constant conflicts hold a key for a quarter of the time", () => {
   const { time, conflict, wait } = stage();
   let heldMs = 0;
@@ -52,16 +64,20 @@ test("constant conflicts hold a key for a quarter of the time", () => {
 });
 
 const HARMLESS = [
-  { name: "conflicts of a user who may not write the key", isPermitted: false, operand: 1, gapMs: 0 },
-  { name: "attempts to create the key", isPermitted: true, operand: 0, gapMs: 0 },
-  { name: "rare conflicts", isPermitted: true, operand: 1, gapMs: 5000 },
+  { name: "conflicts of a user who may not write the key", isPermitted: false, operands: [1, 2], gapMs: 0 },
+  { name: "attempts to create the key", isPermitted: true, operands: [1, 0], gapMs: 0 },
+  { name: "rare conflicts", isPermitted: true, operands: [1, 2], gapMs: 5000 },
+  { name: "repeated comparisons with one revision", isPermitted: true, operands: [1, 1, 1], gapMs: 0 },
+  { name: "alternating constant conditions", isPermitted: true, operands: ["2", "3", 1, "2", "3", 1], gapMs: 0 },
+  { name: "values that the counter never had", isPermitted: true, operands: ["100", "-1", "done"], gapMs: 0 },
 ];
-for (const { name, isPermitted, operand, gapMs } of HARMLESS) {
+for (const { name, isPermitted, operands, gapMs } of HARMLESS) {
   test(`${name} don't hold increments`, () => {
     const { time, conflict, wait } = stage({ isPermitted });
-    conflict(operand);
-    time.nowMs += gapMs;
-    conflict(operand);
-    assert.equal(wait(), undefined);
+    for (const operand of operands) {
+      time.nowMs += gapMs;
+      conflict(operand);
+      assert.equal(wait(), undefined);
+    }
   });
 }

@@ -6,7 +6,7 @@
 //
 //     0 ms   a compare-and-swap of "n" fails, and each member starts tracking "n"
 //     1 ms   an increment of "n" is applied, which shows that "n" is a counter
-//   100 ms   the retry fails too, and each member stops proposing increments of "n"
+//   100 ms   the retry fails too (see retry-detector.ts), and each member stops proposing increments of "n"
 //   200 ms   the next retry succeeds, and the increments continue
 //   500 ms   the cooldown ends, so a further conflict can start another hold
 //
@@ -17,6 +17,7 @@ import type { Attributed } from "../auth/index.ts";
 import { type Command, type Compare, keyInterval } from "../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult, ReplicaObserver } from "../replica/index.ts";
 import type { WriteGate } from "./replicated-member.ts";
+import { RetryDetector } from "./retry-detector.ts";
 import { sleep } from "./sleep.ts";
 
 /** The longest duration of a hold. It is far below the request timeout. */
@@ -30,6 +31,7 @@ const TRACKED_KEYS_MAX = 2048;
 const KEY_BYTES_MAX = 4096;
 
 interface TrackedKey {
+  readonly retries: RetryDetector;
   lastConflictMs: number;
   /** Whether an increment was applied since tracking began, or since the latest hold began. */
   wasIncremented: boolean;
@@ -83,29 +85,39 @@ export class IncrementHolds {
 
   #applied(command: MemberCommand, result: MemberCommandResult): void {
     if (this.#isStopped || "refused" in result) return;
-    if (command.type === "increment") {
+    if (command.type === "increment" && result.type === "increment") {
       const tracked = this.#find(command.request.key);
-      if (tracked !== undefined) tracked.wasIncremented = true;
+      if (tracked === undefined) return;
+      tracked.wasIncremented = true;
+      tracked.retries.recordIncrement(result.value - command.request.delta);
     }
     if (command.type !== "txn" || result.type !== "txn") return;
     if (result.succeeded && this.#keys.size === 0) return; // no hold to release
     this.#forgetOldKeys();
-    const keys = command.request.compare
+    const comparisons = command.request.compare
       .filter(expectsUnchangedKey)
-      .map(({ key }) => key)
       // Only a user who could increment a key may affect its increments.
-      .filter((key) => this.#isPermitted({ ...command, type: "increment", request: { key, delta: 0 } }));
+      .filter(({ key }) => this.#isPermitted({ ...command, type: "increment", request: { key, delta: 0 } }));
     if (result.succeeded) {
-      for (const key of keys) this.#find(key)?.hold?.release();
+      for (const { key } of comparisons) this.#find(key)?.hold?.release();
     } else {
-      this.#conflicted(keys);
+      this.#conflicted(comparisons);
     }
   }
 
-  /** Handles a failed compare-and-swap of `keys`, by starting a hold on those that are being incremented. */
-  #conflicted(keys: readonly Uint8Array[]): void {
-    const tracked = keys.map((key) => this.#track(key)).filter((each) => each !== undefined);
-    const counters = tracked.filter(({ wasIncremented }) => wasIncremented);
+  /** Handles a failed transaction. If it is a retry, starts a hold on the compared keys that are being incremented. */
+  #conflicted(comparisons: readonly Compare[]): void {
+    const counters: TrackedKey[] = [];
+    let isRetry = false;
+    for (const comparison of comparisons) {
+      const tracked = this.#track(comparison.key);
+      if (tracked === undefined) continue;
+      const wasReadAgain = tracked.retries.recordFailure(comparison);
+      if (!tracked.wasIncremented) continue;
+      counters.push(tracked);
+      isRetry ||= wasReadAgain;
+    }
+    if (!isRetry) return;
     // The transaction needs a gap in all of its counters at once, so holding only some of them would not help.
     if (counters.some(({ hold }) => hold?.isCoolingDown)) return;
     for (const counter of counters) {
@@ -119,7 +131,12 @@ export class IncrementHolds {
   #track(key: Uint8Array): TrackedKey | undefined {
     if (key.length > KEY_BYTES_MAX) return undefined;
     const name = nameOf(key);
-    const tracked = this.#keys.get(name) ?? { lastConflictMs: 0, wasIncremented: false, hold: undefined };
+    const tracked = this.#keys.get(name) ?? {
+      retries: new RetryDetector(),
+      lastConflictMs: 0,
+      wasIncremented: false,
+      hold: undefined,
+    };
     this.#keys.delete(name); // inserting the key again moves it to the end of the map's order
     if (this.#keys.size >= TRACKED_KEYS_MAX) return undefined;
     tracked.lastConflictMs = this.#clock.now();
