@@ -7,6 +7,7 @@ export { concatBytes, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts"
 export type { Clock, Timer } from "./clock.ts";
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "./cluster.ts";
 export { type Interval, wilsonInterval } from "./confidence.ts";
+export { isContenderSuffix, looksLikeLeaseId } from "./contender.ts";
 export { addToCounter, type CounterRefusal } from "./counter.ts";
 export { crc32c } from "./crc32c.ts";
 export { parseDurationMs } from "./duration.ts";

@@ -101,13 +101,14 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
 
   procedure(["troubleshooting", "A distributed lock is stuck"], async (section, site) => {
     const [a, b, c] = await site.cluster();
+    await a.machine.run("keelson put deploy/config replicas=3");
     const holder = b.machine.start("exec keelson lock deploy --ttl 60");
     await holder.prints('"holder":');
     const [key = "", value = ""] = holder.output.split("\n");
     const waiter = c.machine.start("exec keelson lock deploy --ttl 60 -- echo acquired");
     await eventually("the second client waits for the lock", async () => {
       const keys = await a.machine.run("keelson get --prefix deploy/ --keys-only");
-      return keys.match(/deploy\//g)?.length === 2;
+      return keys.match(/deploy\//g)?.length === 3;
     });
     const withActualHolder = (block: Block): Block => ({
       ...block,

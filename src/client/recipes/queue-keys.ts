@@ -1,15 +1,8 @@
 // Identifies the keys of a wait queue (see wait-queue.ts) among application data under the same prefix.
-//
-// A contender, meaning a holder or waiter of the lock or election `name`, is a key `name/ID` that is attached to the
-// lease with that id. etcd's clients write the id in hexadecimal, and npm's etcd3 in decimal. It is signed in some
-// languages, and unsigned in others. For the name "users":
-//     users/1a        lease 0x1a    a contender
-//     users/26        lease 0x1a    a contender
-//     users/27        lease 0x1a    data
-//     users/27/9c     lease 0x9c    a contender for "users/27"
+// base/contender.ts defines which keys are contenders.
+import { isContenderSuffix, looksLikeLeaseId } from "../../base/index.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 
-const ID = /^(-?)([\da-f]+)$/i;
 /** Matches the longest prefix of a string that could be the start of an id. */
 const ID_START = /^-?[\da-f]*/i;
 
@@ -34,18 +27,12 @@ export class QueueKeys {
 
   /** Whether a key of the range is a contender. */
   isContender({ key, lease }: Pick<KeyValue, "key" | "lease">): boolean {
-    if (lease === 0n) return false;
-    const match = ID.exec(this.#suffix(key));
-    if (match === null) return false;
-    const [, sign, digits = ""] = match;
-    const normalizedId = sign + digits.replace(/^0+/, "").toLowerCase();
-    const unsignedLease = BigInt.asUintN(64, lease);
-    return [lease, unsignedLease].some((id) => normalizedId === id.toString(16) || normalizedId === id.toString(10));
+    return isContenderSuffix(this.#suffix(key), lease);
   }
 
   /** Whether the part after `name/` looks like an id. If so, only the key's lease shows whether it is a contender. */
   endsInId(key: Uint8Array): boolean {
-    return ID.test(this.#suffix(key));
+    return looksLikeLeaseId(this.#suffix(key));
   }
 
   /**

@@ -49,6 +49,25 @@ test("the oldest key holds a lock, also with nested names and negative lease ids
   assert.deepEqual(contestsIn(store), ["a: 9 +2", "a/5: 3 +1", "c: c/settings +1"]);
 });
 
+test("older data and nested locks do not hide a holder that uses Keelson's client", () => {
+  const store = new Store(new MemoryEngine());
+  put(store, "deploy/config", 0n);
+  put(store, "deploy/7", 8n);
+  enter(store, "deploy/staging", 3n);
+  put(store, "deploy/9", 9n, '{"holder":"web-1:4711"}');
+  enter(store, "deploy", 1n);
+  assert.deepEqual(contestsIn(store), ["deploy: 9 +1", "deploy/staging: 3 +0"]);
+});
+
+test("contenders are recognized by decimal, padded and unsigned lease ids", () => {
+  const store = new Store(new MemoryEngine());
+  put(store, "a/26", 26n);
+  put(store, "a/001B", 27n);
+  put(store, "a/ffffffffffffffff", -1n);
+  put(store, "5", 5n);
+  assert.deepEqual(contestsIn(store), ["a: 1a +2"]);
+});
+
 test("of many locks, all are counted and the longest queues are listed", () => {
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id <= 200n; id++) enter(store, `lock-${id}`, id);

@@ -1,7 +1,13 @@
 // A survey of all leases in a store, and of the locks and elections built on them. It runs in steps, and its result has
 // a bounded size.
-import { Heap, type Steps } from "../../base/index.ts";
-import { isRefused, type KeyInterval, type LeaseId, type StoreReader } from "../../db/mvcc/index.ts";
+import { Heap, isContenderSuffix, type Steps } from "../../base/index.ts";
+import {
+  isRefused,
+  type KeyInterval,
+  type LeaseId,
+  type StoredKeyValue,
+  type StoreReader,
+} from "../../db/mvcc/index.ts";
 import type { Contest, Excerpt, ListedLease } from "./status.ts";
 
 export const CONTESTS_LISTED_MAX = 50;
@@ -9,6 +15,7 @@ export const LEASES_LISTED_MAX = 30;
 const EXCERPT_BYTES_MAX = 1024;
 /** About a millisecond. */
 const ITEMS_PER_STEP = 1000;
+const READS_PER_STEP = 50;
 
 /** Whether the user may read a range, or all keys of a lease. */
 export type MayRead = (what: { readonly keys: KeyInterval } | { readonly lease: LeaseId }) => boolean;
@@ -17,7 +24,7 @@ export type MayRead = (what: { readonly keys: KeyInterval } | { readonly lease: 
 interface Queue {
   /** The name, and a slash. */
   readonly prefix: string;
-  length: number;
+  readonly keys: string[];
 }
 
 /**
@@ -30,7 +37,7 @@ export function* surveyContests(
 ): Steps<{ readonly count: number; readonly listed: readonly Contest[] }> {
   const longest = new Shortlist<Queue>(
     CONTESTS_LISTED_MAX,
-    (a, b) => b.length - a.length || (a.prefix < b.prefix ? -1 : 1),
+    (a, b) => b.keys.length - a.keys.length || (a.prefix < b.prefix ? -1 : 1),
   );
   yield* visitQueues(store, (queue) => {
     if (mayRead({ keys: { from: queue.prefix, to: endOf(queue.prefix) } })) longest.offer(queue);
@@ -70,39 +77,59 @@ function* visitQueues(store: StoreReader, visit: (queue: Queue) => void): Steps<
   let visited = 0;
   for (const [key, lease] of store.leasedKeys()) {
     if (++visited % ITEMS_PER_STEP === 0) yield;
-    const prefix = prefixOfEntrant(key, lease);
+    const prefix = prefixOfContender(key, lease);
     if (prefix === undefined) continue;
     let last = open.at(-1);
     for (; last !== undefined && !key.startsWith(last.prefix); last = open.at(-1)) {
       visit(last);
       open.pop();
     }
-    if (last?.prefix === prefix) last.length++;
-    else open.push({ prefix, length: 1 });
+    if (last?.prefix === prefix) last.keys.push(key);
+    else open.push({ prefix, keys: [key] });
   }
   for (const queue of open) visit(queue);
 }
 
-function prefixOfEntrant(key: string, lease: LeaseId): string | undefined {
-  const id = lease.toString(16);
-  return key.endsWith(`/${id}`) ? key.slice(0, -id.length) : undefined;
+/** Returns the `NAME/` for which a key contends, or undefined if the key is not a contender. */
+function prefixOfContender(key: string, lease: LeaseId): string | undefined {
+  const prefix = key.slice(0, key.lastIndexOf("/") + 1);
+  return prefix !== "" && isContenderSuffix(key.slice(prefix.length), lease) ? prefix : undefined;
 }
 
 /**
- * As in db/api/services/wait-queue.ts, the oldest key under the prefix is ahead of all others, whatever its name.
- * Empty: the queue is gone.
+ * Describes a queue, or returns an empty list if the queue is gone. The oldest contender is the holder, with one
+ * exception: etcd's lock clients and the Lock service also wait for unrelated older keys under the prefix. Their keys
+ * have empty values, whereas Keelson's client stores the holder's name.
  */
-function* contestOf(store: StoreReader, { prefix, length }: Queue): Steps<readonly Contest[]> {
+function* contestOf(store: StoreReader, queue: Queue): Steps<readonly Contest[]> {
   yield;
+  const { prefix, keys } = queue;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };
   const found = yield* store.ranging({ ...range, sortTarget: "create", sortOrder: "ascend", limit: 1 });
   const [oldest] = isRefused(found) ? [] : found.kvs;
   if (oldest === undefined) return [];
-  const key = Buffer.from(oldest.key).toString("latin1");
+  const oldestKey = Buffer.from(oldest.key).toString("latin1");
+  const isOldestUnrelated = prefixOfContender(oldestKey, oldest.lease) !== prefix;
+  const first = isOldestUnrelated ? yield* oldestContender(store, queue) : oldest;
+  if (first === undefined) return [];
   const name = excerptOf(prefix.slice(0, -1));
-  if (prefixOfEntrant(key, oldest.lease) !== prefix) return [{ name, waiting: length, blockedBy: excerptOf(key) }];
-  const value = excerptOf(Buffer.from(oldest.value).toString("latin1"));
-  return [{ name, waiting: length - 1, holder: { lease: oldest.lease.toString(16), value } }];
+  if (isOldestUnrelated && first.value.length === 0)
+    return [{ name, waiting: keys.length, blockedBy: excerptOf(oldestKey) }];
+  const value = excerptOf(Buffer.from(first.value).toString("latin1"));
+  return [{ name, waiting: keys.length - 1, holder: { lease: first.lease.toString(16), value } }];
+}
+
+/** Reads the keys of a queue, and returns the oldest key that is still a contender. */
+function* oldestContender(store: StoreReader, { prefix, keys }: Queue): Steps<StoredKeyValue | undefined> {
+  let oldest: StoredKeyValue | undefined;
+  for (const [index, key] of keys.entries()) {
+    if (index % READS_PER_STEP === 0) yield;
+    const found = yield* store.ranging({ key: Buffer.from(key, "latin1") });
+    const [kv] = isRefused(found) ? [] : found.kvs;
+    if (kv === undefined || prefixOfContender(key, kv.lease) !== prefix) continue;
+    if (oldest === undefined || kv.createRevision < oldest.createRevision) oldest = kv;
+  }
+  return oldest;
 }
 
 /** The end of the range of a prefix that ends with a slash. */

@@ -123,7 +123,7 @@ export interface Contest {
   readonly name: Excerpt;
   readonly waiting: number;
   readonly holder?: { readonly lease: string; readonly value: Excerpt };
-  /** An older key under the same prefix that is no entrant. All entrants wait until it is deleted. */
+  /** An unrelated older key under the same prefix, for which the first contender waits, as etcd's lock clients do. */
   readonly blockedBy?: Excerpt;
 }
 
