@@ -88,6 +88,8 @@ function decode(text) {
   const { deadline, ...cookie } = data.cookie ?? {};
   const expires = deadline ?? cookie.expires;
   if (expires && new Date(expires) <= Date.now()) return undefined;
+  // `touch` extends only the deadline, and express-session computes `maxAge` from `expires`.
+  if (cookie.expires) cookie.expires = new Date(expires).toISOString();
   return { data: { ...data, cookie }, deadline };
 }
 

@@ -230,6 +230,19 @@ for (const [name, cookie] of Object.entries({
   });
 }
 
+test("a touch extends the cookie's expiry time, and a cookie without one gets none", async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const store = promisedSessions(testbed.client());
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  await store.set("rolling", sessionLasting(60));
+  await store.set("browser", { cookie: { expires: null } });
+  t.mock.timers.tick(40_000);
+  await store.touch("rolling", sessionLasting(60));
+  t.mock.timers.tick(40_000);
+  assert.equal(Date.parse((await store.get("rolling")).cookie.expires) - Date.now(), 20_000);
+  assert.equal((await store.get("browser")).cookie.expires, null);
+});
+
 test("a decrement neither starts a window nor leaves a negative count", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
