@@ -1,17 +1,7 @@
 // The Client class, which is the entry point of the public API.
 
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
-import {
-  CANCELLABLE,
-  checkLeniently,
-  checkOptions,
-  checkValue,
-  type Identified,
-  idOf,
-  is,
-  isOn,
-  signalOf,
-} from "./arguments.ts";
+import { CANCELLABLE, checkLeniently, checkValue, type Identified, idOf, is, isOn, signalOf } from "./arguments.ts";
 import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
 import { type Cancellable, Connection } from "./connection/connection.ts";

@@ -81,7 +81,7 @@ export function putExpiring(
   const { signal } = options;
   const lease = newKeyLease(connection, ttlSeconds);
   const request = withLease(toPutRequest(key, value, options), lease);
-  return writeExpiring(connection, [lease], { send: (call) => put(connection, request, call), signal });
+  return writeExpiring(connection, [lease], { send: (call) => put(connection, request, call), options: { signal } });
 }
 
 /** Returns a put operation with a TTL. Its transaction must be committed with `commitExpiring`. */
@@ -96,7 +96,7 @@ export function commitExpiring(
   { leases, ...options }: CommitOptions & { readonly leases: readonly KeyLease[] },
 ): Promise<TxnResult> {
   const send = (call: CommitOptions) => txn.commit(call);
-  return leases.length === 0 ? send(options) : writeExpiring(connection, leases, { send, ...options });
+  return leases.length === 0 ? send(options) : writeExpiring(connection, leases, { send, options });
 }
 
 function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds, isBarrable }: KeyLease): typeof request {
@@ -104,7 +104,8 @@ function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds, i
   return Object.assign(request, isBarrable ? { lease: id, barrableTtlSeconds: ttl } : { lease: id, ttlSeconds: ttl });
 }
 
-interface Write<Result> extends CommitOptions {
+interface Write<Result> {
+  readonly options: CommitOptions;
   send(call: CommitOptions): Promise<Result>;
 }
 
@@ -118,7 +119,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   const support = leases.some(({ isBarrable }) => isBarrable) ? connection.barrableLeases : connection.keyLeases;
   if (!support.isLikely) return await grantAndWrite(connection, leases, write);
   try {
-    return await write.send({ signal: write.signal, skipsQueue: write.skipsQueue });
+    return await write.send(write.options);
   } catch (error) {
     // A cluster that ignores the TTL reports a missing lease. Resend only if the write was certainly not applied.
     const canFallBack = isLeaseMissing(error) && !(error instanceof IndeterminateError);
@@ -139,11 +140,12 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
 async function grantAndWrite<Result extends PutResult | TxnResult>(
   connection: Connection,
   leases: readonly KeyLease[],
-  { send, signal, skipsQueue }: Write<Result>,
+  { send, options }: Write<Result>,
 ): Promise<Result> {
+  const { signal } = options;
   const revokeAll = () => Promise.allSettled(leases.map(({ id }) => revokeLease(connection, id, {})));
   try {
-    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, signal, skipsQueue }));
+    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, ...options }));
     await Promise.all(grants).catch(throwAsNotWritten);
     // The grants have already waited in the client's queue. Waiting again would use up their TTL.
     const result = await send({ signal, skipsQueue: true });

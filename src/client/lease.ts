@@ -176,7 +176,7 @@ async function renewOnce(
   }
 }
 
-export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs" | "skipsQueue"> {
+export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs" | "skipsQueue" | "queueSignal"> {
   readonly ttlSeconds: number;
   /** The id of the new lease. If it is 0n or undefined, a random id is chosen. */
   readonly id?: bigint | undefined;
@@ -213,33 +213,39 @@ export function warnOfMilliseconds(ttlSeconds: number): void {
   );
 }
 
+/** The earliest time at which the TTL of a new lease can have started, as a `performance.now` timestamp. */
+export class TtlStart {
+  askedMs = performance.now();
+  /** Pass this to the call that grants the lease, so that its time in the client's queue does not count. */
+  readonly onDequeued = (): void => {
+    this.askedMs = performance.now();
+  };
+}
+
 /**
  * Grants a lease. The result's `askedMs` is the time of the first attempt, because any attempt may have been applied.
  */
 export async function requestLease(
   connection: Connection,
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
+  start = new TtlStart(),
 ): Promise<RenewedLease> {
   const id = chosen === 0n ? randomLeaseId() : chosen;
   // If the application reuses the id of a lease that it has revoked, a late retry must not revoke the new lease.
   connection.stopRetryingCleanup(id);
-  let askedMs = performance.now();
-  const onDequeued = (): void => {
-    askedMs = performance.now();
-  };
   const request = { TTL: BigInt(ttlSeconds), ID: id };
   try {
     const { TTL } = await connection.unary(LeaseService.method.leaseGrant, request, {
       ...call,
       kind: "idempotent write",
-      onDequeued,
+      onDequeued: start.onDequeued,
     });
-    return { id, ttlSeconds: Number(TTL), askedMs };
+    return { id, ttlSeconds: Number(TTL), askedMs: start.askedMs };
   } catch (error) {
     // "lease already exists" after an attempt whose response was lost means that the earlier attempt succeeded.
     const isOurs = error instanceof IndeterminateError && isLeaseTaken(error);
     if (!isOurs) throw error;
-    return { id, ttlSeconds, askedMs };
+    return { id, ttlSeconds, askedMs: start.askedMs };
   }
 }
 

@@ -392,7 +392,7 @@ describe("an unknown option", () => {
     await js.client.get("k", { timeout: 1, limt: 1 });
     await js.client.put("k", "v", { leaseId: 1n, EX: 1 });
     js.client.watch("k", { revision: 1, prev: true }).close();
-    js.op.txn({ else: [] });
+    js.op.txn({ otherwize: [] });
     assert.deepEqual(
       takeWarnings().map((warning) => warning.replace(/.*"(\w+)" is ignored;( did you mean)?/, "$1")),
       [
@@ -408,7 +408,7 @@ describe("an unknown option", () => {
         "EX ttlSeconds?",
         "revision startRevision?",
         "prev prevKv?",
-        "else otherwise?",
+        "otherwize otherwise?",
       ],
     );
   });

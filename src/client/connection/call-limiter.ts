@@ -57,6 +57,8 @@ const EXEMPT_METHODS: ReadonlySet<string> = new Set([
 export interface QueueOptions {
   /** @internal If true, the call is sent immediately, and does not count towards the limit. */
   readonly skipsQueue?: boolean | undefined;
+  /** @internal Cancels the call in place of `signal` while it is in the queue. */
+  readonly queueSignal?: AbortSignal | undefined;
   /** @internal Called if the call had to wait in the queue, just before it is sent. */
   readonly onDequeued?: (() => void) | undefined;
   /** @internal What is left of the default timeout. Unlike `timeoutMs`, it restarts when the queue makes progress. */
@@ -65,6 +67,7 @@ export interface QueueOptions {
 
 export const QUEUE_OPTIONS: OptionRules<QueueOptions> = {
   skipsQueue: { ...is.flag, isInternal: true },
+  queueSignal: { ...is.signal, isInternal: true },
   onDequeued: { ...is.callback, isInternal: true },
   remainingMs: { ...is.milliseconds, isInternal: true },
 };
@@ -99,6 +102,9 @@ interface LimitedConnection {
   readonly ended: AbortSignal;
 }
 
+/** A call was cancelled or has timed out in the queue, so it was never sent. */
+export class UnsentError extends RpcError {}
+
 /** Whether a call needs a slot. A call that asks for no timeout is assumed to block. */
 export function isLimited(path: string, { skipsQueue, timeoutMs }: LimitedCall): boolean {
   return skipsQueue !== true && timeoutMs !== Number.POSITIVE_INFINITY && !EXEMPT_METHODS.has(path);
@@ -114,7 +120,8 @@ export class CallLimiter {
   private inFlight: Load = { calls: 0, bytes: 0 };
   /** No queued call times out before this time, so that most checks need not visit the calls. */
   private nextTimeoutMs = Number.POSITIVE_INFINITY;
-  private nextProbeMs = 0;
+  /** When the next probe is due. A response clears this time, and the next check sets it. */
+  private nextProbeMs: number | undefined;
   /** The probes in flight that were sent since the last response. */
   private readonly probes = new Set<CallSlot>();
   /** The most recent outage error since the last response. */
@@ -130,18 +137,13 @@ export class CallLimiter {
     return this.waiters.first === undefined && this.hasFreeSlot ? this.occupy(bytes, undefined) : undefined;
   }
 
-  /** Waits for a slot. Rejects with RpcError "cancelled", or with "unavailable" after a timeout. */
+  /** Waits for a slot. Rejects with UnsentError, whose code is "cancelled", or "unavailable" after a timeout. */
   enqueue(bytes: number, call: LimitedCall): Promise<CallSlot> {
-    const { signal } = call;
+    const signal = call.queueSignal ?? call.signal;
     const { ended, requestTimeoutMs } = this.connection;
-    const cancelled = cancellation({ closed: ended, signal });
-    if (cancelled !== undefined) return Promise.reject(cancelled);
-    const nowMs = performance.now();
-    if (this.waiters.first === undefined) {
-      this.nextProbeMs = nowMs + PROBE_INTERVAL_MS;
-      this.scheduleCheck();
-    }
-    const deadlineMs = nowMs + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
+    if (ended.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
+    if (this.waiters.first === undefined) this.scheduleCheck();
+    const deadlineMs = performance.now() + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
     this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
     const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
     const stopListening = signal && onAbort(signal, () => this.fail(waiter));
@@ -184,12 +186,8 @@ export class CallLimiter {
     if (wasProbe) this.inFlight = { calls: 0, bytes: 0 };
     if (this.probes.size > 0) this.probes.clear();
     this.outage = undefined;
-    if (this.waiters.first !== undefined) this.restartTimeouts();
-  }
-
-  private restartTimeouts(): void {
-    this.restartedMs = performance.now();
-    this.nextProbeMs = this.restartedMs + PROBE_INTERVAL_MS;
+    this.nextProbeMs = undefined;
+    if (this.waiters.first !== undefined) this.restartedMs = performance.now();
   }
 
   private deadlineOf({ call, deadlineMs }: Waiter): number {
@@ -212,12 +210,14 @@ export class CallLimiter {
   /** Rejects a queued call that was cancelled or has timed out. */
   private fail(waiter: Waiter): void {
     this.remove(waiter);
-    waiter.reject(cancellation({ closed: this.connection.ended, signal: waiter.call.signal }) ?? this.timeoutError());
+    waiter.reject(this.errorFor(waiter.call));
   }
 
-  private timeoutError(): RpcError {
+  private errorFor({ queueSignal, signal }: LimitedCall): UnsentError {
+    const cancelled = cancellation({ closed: this.connection.ended, signal: queueSignal ?? signal });
+    if (cancelled !== undefined) return new UnsentError(cancelled.code, cancelled.message);
     const cause = this.outage === undefined ? "" : `; an earlier call failed with: ${this.outage.message}`;
-    return new RpcError("unavailable", `${QUEUE_TIMEOUT}, so it can be retried${cause}`);
+    return new UnsentError("unavailable", `${QUEUE_TIMEOUT}, so it can be retried${cause}`);
   }
 
   private remove(waiter: Waiter): void {
@@ -236,10 +236,11 @@ export class CallLimiter {
     const nowMs = performance.now();
     // Starting a very large burst stalls the event loop, and no response can be read during a stall.
     const hasStalled = nowMs - dueMs > this.connection.requestTimeoutMs / 2;
-    if (hasStalled) this.restartTimeouts();
+    if (hasStalled) this.restartedMs = nowMs;
     if (nowMs >= this.nextTimeoutMs) this.failExpired(nowMs);
     if (this.waiters.first === undefined) return;
     this.scheduleCheck();
+    this.nextProbeMs ??= nowMs + PROBE_INTERVAL_MS;
     if (nowMs < this.nextProbeMs) return;
     this.nextProbeMs = nowMs + PROBE_INTERVAL_MS;
     this.admit(this.waiters.first, { isProbe: true });

@@ -76,13 +76,17 @@ export class CleanupRetries {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
+    await this.#pause();
     while (this.#pending.size > 0 && !this.#closed.aborted) {
-      const batch = [...this.#pending.values().take(BATCH_SIZE)];
+      const batch = [...this.#pending.values()].slice(0, BATCH_SIZE);
       await Promise.all(batch.map((retry) => this.#attempt(retry)));
-      if (batch.some(({ id }) => this.#pending.has(id)))
-        await within(undefined, { timeMs: performance.now() + PAUSE_MS, signals: [this.#closed], isBackground: true });
+      if (batch.some(({ id }) => this.#pending.has(id))) await this.#pause();
     }
     this.#isRunning = false;
+  }
+
+  async #pause(): Promise<void> {
+    await within(undefined, { timeMs: performance.now() + PAUSE_MS, signals: [this.#closed], isBackground: true });
   }
 
   async #attempt(retry: Retry): Promise<void> {

@@ -217,8 +217,7 @@ export class Channel {
     const allowed = requests.slice(0, this.freeStreams);
     for (const { headers, message } of allowed)
       this.call(headers, message, { isMovable: false, finished: () => undefined });
-    // Write now, despite any backpressure, because the process may exit before a scheduled write.
-    this.#writeOutput();
+    this.#writeAll(); // the process may exit before a scheduled write
     this.#destroyAfterTimeout();
     this.retire();
     return allowed.length;
@@ -316,12 +315,20 @@ export class Channel {
 
   #write(): void {
     this.#isWriteScheduled = false;
-    if (!this.#socket.writableNeedDrain) this.#writeOutput();
+    if (this.#socket.writableNeedDrain || !this.#socket.writable) return;
+    this.#writeChunks(this.#connection.takeOutput());
   }
 
-  #writeOutput(): void {
+  /** Writes all output that HTTP/2 flow control allows, regardless of the socket's backpressure. */
+  #writeAll(): void {
     if (!this.#socket.writable) return;
-    const chunks = this.#connection.takeOutput();
+    const chunks: Uint8Array[] = [];
+    for (let taken = this.#connection.takeOutput(); taken.length > 0; taken = this.#connection.takeOutput())
+      chunks.push(...taken);
+    this.#writeChunks(chunks);
+  }
+
+  #writeChunks(chunks: readonly Uint8Array[]): void {
     if (chunks.length > 1) this.#socket.cork();
     for (const chunk of chunks) this.#socket.write(chunk);
     if (chunks.length > 1) this.#socket.uncork();

@@ -220,9 +220,13 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
   return found?.items;
 }
 
-export interface CommitOptions extends Cancellable, Pick<QueueOptions, "skipsQueue"> {}
+export interface CommitOptions extends Cancellable, Pick<QueueOptions, "skipsQueue" | "queueSignal"> {}
 
-const COMMIT_OPTIONS: OptionRules<CommitOptions> = { signal: is.signal, skipsQueue: QUEUE_OPTIONS.skipsQueue };
+const COMMIT_OPTIONS: OptionRules<CommitOptions> = {
+  signal: is.signal,
+  skipsQueue: QUEUE_OPTIONS.skipsQueue,
+  queueSignal: QUEUE_OPTIONS.queueSignal,
+};
 
 /**
  * A transaction builder:
@@ -278,10 +282,10 @@ export class Txn {
    */
   async commit(options: CommitOptions = {}): Promise<TxnResult> {
     checkLeniently("txn.commit", options, COMMIT_OPTIONS);
-    const { signal, skipsQueue } = options;
+    const { signal, skipsQueue, queueSignal } = options;
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
     checkNesting(request);
-    return commitTxn(this.#connection, request, { kind: kindOf(request), signal, skipsQueue });
+    return commitTxn(this.#connection, request, { kind: kindOf(request), signal, skipsQueue, queueSignal });
   }
 }
 

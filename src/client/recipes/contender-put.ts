@@ -13,8 +13,7 @@ import type { Bytes } from "../kv/key-value.ts";
 import { toPutRequest } from "../kv/options.ts";
 import type { TxnResult } from "../kv/results.ts";
 import { compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
-import { isLeaseMissing, isLeaseTaken, type KeptLease, requestLease } from "../lease.ts";
-import { performance } from "../real-time.ts";
+import { isLeaseMissing, isLeaseTaken, type KeptLease, requestLease, TtlStart } from "../lease.ts";
 
 /** A lower bound for every granted TTL. The cluster raises a TTL that is too short to its own minimum. */
 const TTL_SECONDS_MIN = 1;
@@ -34,10 +33,10 @@ interface ContenderPut {
  */
 export async function putContender(connection: Connection, contender: ContenderPut): Promise<TxnResult> {
   const { key, value, lease, signal } = contender;
-  const firstAttempt = { askedMs: performance.now() };
+  const start = new TtlStart();
   // `barrableLeases` tracks whether the cluster supports the combined write.
   if (!lease.isGranted && connection.barrableLeases.isLikely) {
-    const result = await putGranting(connection, contender, firstAttempt);
+    const result = await putGranting(connection, contender, start);
     if (result !== undefined) return result;
   }
   // Fall back to two requests: the grant, and then the put.
@@ -46,12 +45,11 @@ export async function putContender(connection: Connection, contender: ContenderP
     const { id, ttlSeconds, mayBeGrantedLate } = lease;
     // If the first attempt may have granted the lease, the TTL counts from that attempt, and is already running.
     const options = { id, ttlSeconds, signal, skipsQueue: mayBeGrantedLate };
-    const grant = await requestLease(connection, options).catch((error: unknown) => {
+    const grant = await requestLease(connection, options, start).catch((error: unknown) => {
       if (!wasGrantedByEarlierAttempt(lease, error)) throw error;
-      return { ttlSeconds: Math.max(TTL_SECONDS_MIN, ttlSeconds), askedMs: firstAttempt.askedMs };
+      return { ttlSeconds: Math.max(TTL_SECONDS_MIN, ttlSeconds) };
     });
-    const { askedMs } = mayBeGrantedLate ? firstAttempt : grant;
-    lease.granted({ ttlSeconds: grant.ttlSeconds, askedMs });
+    lease.granted({ ttlSeconds: grant.ttlSeconds, askedMs: start.askedMs });
   }
   const request = requestOf(contender, op.put(key, value, { lease: lease.id }));
   // A contender that has waited in the client's queue for its grant does not wait again.
@@ -60,12 +58,12 @@ export async function putContender(connection: Connection, contender: ContenderP
 
 /**
  * Creates the key and grants its lease in one write. Resolves with undefined if the caller must fall back to separate
- * requests. Advances `attempt.askedMs` if the write has to wait in the client's queue.
+ * requests.
  */
 async function putGranting(
   connection: Connection,
   contender: ContenderPut,
-  attempt: { askedMs: number },
+  start: TtlStart,
 ): Promise<TxnResult | undefined> {
   const { key, value, lease, signal } = contender;
   const ttlSeconds = Math.max(TTL_SECONDS_MIN, lease.ttlSeconds);
@@ -79,15 +77,13 @@ async function putGranting(
   const onUnknown = (): void => {
     lease.mayBeGrantedLate = true;
   };
-  const onDequeued = (): void => {
-    attempt.askedMs = performance.now();
-  };
+  const { onDequeued } = start;
   try {
     const result = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown, onDequeued });
     // If an earlier attempt created the key, this response has no put result. Assume the requested TTL until the first
     // renewal reports the actual TTL.
     const granted = result.responses.find((response) => response.type === "put")?.grantedTtlSeconds;
-    lease.granted({ ttlSeconds: granted ?? ttlSeconds, askedMs: attempt.askedMs });
+    lease.granted({ ttlSeconds: granted ?? ttlSeconds, askedMs: start.askedMs });
     return result;
   } catch (error) {
     if (isLeaseMissing(error)) {

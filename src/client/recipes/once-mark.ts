@@ -10,6 +10,7 @@
 // of its attempts and bars (blocks) their ids, so that the cluster rejects an attempt that arrives late (see
 // db/mvcc/barred-ids.ts).
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
+import { UnsentError } from "../connection/call-limiter.ts";
 import { isWorthRetrying } from "../connection/cleanup-retries.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
@@ -32,11 +33,11 @@ export class OnceMark {
   readonly #keepSeconds: number;
   readonly #token = crypto.randomUUID();
   /**
-   * The lease ids of attempts that failed or are still in flight, which `#cleanUp` revokes. Each attempt uses a new
-   * lease, so that an outage does not shorten `keepSeconds`.
+   * The lease ids of failed attempts, which `#cleanUp` revokes. Each attempt uses a new lease, so that an outage
+   * does not shorten `keepSeconds`.
    */
   readonly #unusedLeases = new Set<bigint>();
-  /** Whether an attempt to create the key has been started. */
+  /** Whether an attempt to create the key may have been sent. */
   #mayExist = false;
 
   constructor(client: RecipeClient, key: string, keepSeconds: number) {
@@ -62,7 +63,7 @@ export class OnceMark {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
         // If the claim can be cancelled, it needs a lease whose id the withdrawal can bar.
-        return this.#create({ signal: grace.signal }, { isBarrable: Boolean(signal) });
+        return this.#create({ signal: grace.signal, queueSignal: signal }, { isBarrable: Boolean(signal) });
       });
       // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
       // that gap, and the job would still run.
@@ -112,13 +113,18 @@ export class OnceMark {
       .when(...when)
       .do(...put, read)
       .otherwise(read);
-    this.#mayExist = true;
-    // Register the leases for cleanup in case the commit throws, and unregister them once it has returned.
-    for (const { id } of leases) this.#unusedLeases.add(id);
-    const { responses } = await commitExpiring(this.#client.connection, txn, { leases, ...call });
-    for (const { id } of leases) this.#unusedLeases.delete(id);
-    const kv = responses.find((response) => response.type === "get")?.kvs[0];
-    return kv?.text === this.#token ? kv : undefined;
+    try {
+      const { responses } = await commitExpiring(this.#client.connection, txn, { leases, ...call });
+      this.#mayExist = true;
+      const kv = responses.find((response) => response.type === "get")?.kvs[0];
+      return kv?.text === this.#token ? kv : undefined;
+    } catch (error) {
+      // Cleanups skip the client's queue, so cancelling a burst must not cause a cleanup for every queued claim.
+      if (error instanceof UnsentError) throw error;
+      this.#mayExist = true;
+      for (const { id } of leases) this.#unusedLeases.add(id);
+      throw error;
+    }
   }
 
   /** Deletes the key if it holds this caller's token. After a temporary failure, keeps trying in the background. */

@@ -486,19 +486,22 @@ describe("the requests of a lock", () => {
     assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseRevoke"]);
   });
 
-  testOnStage("a release whose answer is lost is retried; after one that fails, the lock expires", async (stage) => {
-    const program = stage.program({ requestTimeoutMs: 1000 });
-    const lock = await program.client.lock("name");
-    stage.loseNextAnswer(program);
-    await lock.release();
-    const beganMs = stage.nowMs;
-    const reconnect = await program.client.lock("name", { ttlSeconds: 6 }, () => program.cutOff());
-    assertTime(stage.nowMs - beganMs, 1000);
-    for (const socket of program.sockets) socket.peer?.destroy(); // the release never arrives
-    reconnect();
-    await stage.other.lock("name");
-    assertTime(stage.nowMs - beganMs, 6000, EXPIRY_SLACK_MS);
-  });
+  testOnStage(
+    "a release whose answer is lost is retried, and a failed release continues in the background",
+    async (stage) => {
+      const program = stage.program({ requestTimeoutMs: 1000 });
+      const lock = await program.client.lock("name");
+      stage.loseNextAnswer(program);
+      await lock.release();
+      const beganMs = stage.nowMs;
+      const reconnect = await program.client.lock("name", { ttlSeconds: 6 }, () => program.cutOff());
+      assertTime(stage.nowMs - beganMs, 1000);
+      for (const socket of program.sockets) socket.peer?.destroy(); // the release never arrives
+      reconnect();
+      await stage.other.lock("name");
+      assertTime(stage.nowMs - beganMs, 1250);
+    },
+  );
 
   testOnStage(
     "after a compaction, a holder reads once whether its key is unchanged, detached or recreated",

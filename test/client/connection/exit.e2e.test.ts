@@ -1,0 +1,60 @@
+// The client's cleanup when its process exits.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { Client } from "../../../src/client/index.ts";
+import { eventually } from "../../support/eventually.ts";
+import { serveMember } from "../../support/memory-host.ts";
+
+/** Runs a module that imports Client, and resolves with its output. Rejects unless the process exits successfully. */
+async function run(source: string): Promise<string> {
+  const program = `import { Client } from ${JSON.stringify(import.meta.resolve("../../../src/client/index.ts"))};${source}`;
+  const args = ["--input-type=module", "--eval", program];
+  return (await promisify(execFile)(process.execPath, args, { timeout: 60_000 })).stdout;
+}
+
+test("close() followed by process.exit() removes the keys of waiters", async () => {
+  await using served = await serveMember();
+  await using client = new Client(served.address);
+  await client.lock("name");
+  await run(`
+    const client = new Client("${served.address}");
+    for (let waiter = 0; waiter < 100; waiter++) client.lock("name", { ttlSeconds: 900 });
+    while ((await client.get("name/", { prefix: true })).count <= 100);
+    await client.put("settled", "");
+    client.close();
+    process.exit();`);
+  await eventually("only the holder is left", async () => (await client.get("name/", { prefix: true })).count === 1);
+});
+
+// Each function receives a new socket of the client, and calls `stuck` when the retry has reached the stage to test.
+const OUTAGES = {
+  "pauses after a refused connection": `(socket, stuck) => socket.once("close", stuck).destroy()`,
+  "waits for a handshake": `(socket, stuck) => socket.once("connect", stuck).pause()`,
+  "waits for a response": `(socket, stuck) => socket.once("data", () => (socket.cork(), stuck()))`,
+};
+
+for (const [stage, breakSocket] of Object.entries(OUTAGES)) {
+  test(`a process exits while the retry of a release ${stage}`, async () => {
+    await using served = await serveMember();
+    const output = await run(`
+      import { connect } from "node:net";
+      const hour = 3_600_000;
+      const otherWork = setTimeout(() => {}, hour);
+      const stuck = () => (clearTimeout(otherWork), console.log("retrying"));
+      let first;
+      const dialer = ({ host, port }) => {
+        const socket = connect(port, host);
+        first ??= socket;
+        return socket === first ? socket : (${breakSocket})(socket, stuck);
+      };
+      const timeouts = { dialTimeoutMs: hour, requestTimeoutMs: hour, dialKeepAliveTimeMs: hour };
+      const lock = await new Client({ endpoints: "${served.address}", dialer, ...timeouts }).lock("name");
+      const cancel = new AbortController();
+      const release = lock.release({ signal: cancel.signal });
+      cancel.abort();
+      await release.catch(() => {});`);
+    assert.match(output, /^retrying/);
+  });
+}
