@@ -18,6 +18,7 @@ import { readFreshly } from "./workloads/fresh-reads.ts";
 import { DRAWN_TTL_SECONDS_MAX, putDataUnderNames } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { REGISTERS } from "./workloads/registers.ts";
+import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
 import { holdOnFailingLink } from "./workloads/stranded.ts";
 import { trespassByRpcs, trespassOnAll, useExpiredToken } from "./workloads/trespasser.ts";
@@ -31,6 +32,7 @@ import { putWideBatch } from "./workloads/wide-batch.ts";
 const SERVICE_MS = 20_000;
 const SECRET = "for root only";
 const POLL_MS = 50;
+const RELEASES = "the release of locks";
 const REPLACEMENTS = "the replacement of members";
 
 /** A bound that a run exceeded. */
@@ -73,6 +75,7 @@ function startWorkloads(stage: RunStage): void {
     run.spawn({ name: "admin", kind: "test", boot: () => stage.start("the admin", () => administer(stage)) });
   if (plan.hasFreshReads) stage.start("the fresh reads", () => readFreshly(stage));
   if (plan.hasFailingLink) stage.start("the lease behind a failing link", () => holdOnFailingLink(stage));
+  if (plan.hasReleasedLocks) stage.start(RELEASES, () => releaseDuringFaults(stage));
   if (plan.hasWideBatch) stage.start("the wide batch", () => stage.unlessFailed(putWideBatch(stage)));
   if (register !== undefined) stage.start(`the contention for a ${register}`, () => contendFor(stage, register));
   if (shortage !== undefined && shortage !== "proposals") stage.start("the alarm", () => raiseAlarm(stage));
@@ -87,6 +90,14 @@ async function recover(stage: RunStage): Promise<void> {
   const { run, unfinished, counts } = stage;
   stage.phase = "recovery";
   await requireService(stage, "service returns after the last fault");
+  await requireWithin(stage, {
+    rule: "a released lock becomes free",
+    ms: SERVICE_MS,
+    pending: () =>
+      unfinished.has(RELEASES)
+        ? [RELEASES]
+        : keysWithLease(stage.evidence.log).filter((key) => key.startsWith(RELEASED_PREFIX)),
+  });
   await requireWithin(stage, {
     rule: "a change of members ends",
     ms: 2 * SERVICE_MS,

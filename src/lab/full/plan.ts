@@ -75,6 +75,9 @@ export interface RunPlan {
   readonly hasAdmin: boolean;
   readonly hasFreshReads: boolean;
   readonly hasFailingLink: boolean;
+  readonly hasReleasedLocks: boolean;
+  /** The limit on the calls that each app has in flight, or undefined for the default, which no app reaches. */
+  readonly callsInFlightMax: number | undefined;
   readonly hasWideBatch: boolean;
   /** The number of permanent keys under the name of the lock, and under that of the election. */
   readonly dataUnderNames: number;
@@ -148,7 +151,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
   if (hasOnlyRestarts) faultsMs = ROUND_MS.short;
   if (isLong) faultsMs = ROUND_MS.long * (replaces ? 2 : 1);
   const users: readonly RunUser[] = ["ann", "bob", random.pick(["root", "ann", "bob"] as const)];
-  // A separate generator keeps the rest of the plan independent of this choice.
+  // Separate generators keep the rest of the plan independent of these choices.
+  const clientRandom = new Prng(`${seed}/client`);
   const mixesCalls = new Prng(`${seed}/mixed calls`).chance(0.2);
   return {
     cluster: {
@@ -179,6 +183,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
     hasAdmin: random.chance(isCalm ? 0.6 : 0.12),
     hasFreshReads: random.chance(0.15),
     hasFailingLink: !isCalm && !hasOnlyRestarts && random.chance(0.12),
+    hasReleasedLocks: !isCalm && clientRandom.chance(0.3),
+    callsInFlightMax: clientRandom.chance(0.2) ? clientRandom.pick([2, 4]) : undefined,
     hasWideBatch: shortage === undefined && random.chance(0.025),
     // 40 keys exceed the first page that a contender reads.
     dataUnderNames: random.pick([0, 0, 0, 1, 3, 40]),

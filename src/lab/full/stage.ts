@@ -29,6 +29,7 @@ const SITUATIONS = [
   "locks acquired",
   "nested locks acquired",
   "locks with a late copy of a request",
+  "failed releases of long-lived locks",
   "queues disturbed",
   "writes under a lock",
   "writes stopped by a fence",

@@ -93,6 +93,10 @@ export const FULL_RULES = {
   "service returns after the last fault": {
     meaning: "After the faults end, applications receive responses again within a time limit.",
   },
+  "a released lock becomes free": {
+    meaning:
+      "If a running client has released a lock or cancelled its wait, its key is deleted soon after the faults end, regardless of the TTL.",
+  },
   "clients leave a hung member": {
     meaning: "A client fails over to another member when the current member stops responding.",
   },

@@ -268,7 +268,11 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       kind: "L",
       does: "A key under a lock's name that ends in a number counts as a contender, whatever its lease.",
     },
-    { file: "src/client/recipes/queue-keys.ts", find: "if (lease === 0n) return false;", replace: "return true;" },
+    {
+      file: "src/client/recipes/queue-keys.ts",
+      find: "return isContenderSuffix(this.#suffix(key), lease);",
+      replace: "return true;",
+    },
   ),
   bug(
     {
@@ -286,5 +290,14 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       find: "for (const message of messages) {",
       replace: "for (const message of []) {",
     },
+  ),
+  bug(
+    {
+      number: 324,
+      name: "failed-release-not-retried",
+      kind: "L",
+      does: "The client gives up a release after one failed call, so the lock stays blocked for its TTL.",
+    },
+    { file: "src/client/lease.ts", find: "options.retriesInBackground && isWorthRetrying(error)", replace: "false" },
   ),
 ];

@@ -48,8 +48,8 @@ export const shortCutBugs: readonly PlantedBug[] = [
     "a release doesn't bar the lease's id, so a late put brings the lock back",
     {
       file: "src/client/recipes/contender-put.ts",
-      find: '{ kind: "idempotent write", signal, onUnknown }',
-      replace: '{ kind: "idempotent write", signal }',
+      find: '{ kind: "idempotent write", signal, onUnknown, onDequeued }',
+      replace: '{ kind: "idempotent write", signal, onDequeued }',
     },
   ),
   bug("members", 722, "put-grants-barred-id", "a put grants a lease whose id is barred", {

@@ -56,6 +56,9 @@ export function startApp(stage: RunStage, app: AppPlan): void {
     const members = life.shuffle([...stage.founders, ...stage.joiners]);
     const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs, ...app.dialing });
     client.connection.pageSizes = app.pageSizes;
+    const limiter = client.connection.limiters.calls;
+    const { callsInFlightMax } = stage.plan;
+    if (callsInFlightMax !== undefined) limiter.inFlightMax = { ...limiter.inFlightMax, calls: callsInFlightMax };
     const loops = kinds.map((kind, at) => {
       const { step, writes, servedAs } = ACTIVITIES[kind];
       const name = `${app.name} ${kind}`;
