@@ -20,7 +20,7 @@ import { IndeterminateError, isOutage } from "../errors.ts";
 import { type Linked, LinkedList } from "../linked-list.ts";
 import { performance } from "../real-time.ts";
 import { startResponseTimer } from "../within.ts";
-import { cancellation, QUEUE_TIMEOUT } from "./request.ts";
+import { cancellation, QUEUE_TIMEOUT, STALL_MS } from "./request.ts";
 
 /** A number of calls, and the total size of their requests. */
 export interface Load {
@@ -61,7 +61,7 @@ export interface QueueOptions {
   readonly queueSignal?: AbortSignal | undefined;
   /** @internal Called if the call had to wait in the queue, just before it is sent. */
   readonly onDequeued?: (() => void) | undefined;
-  /** @internal What is left of the default timeout. Unlike `timeoutMs`, it restarts when the queue makes progress. */
+  /** @internal What is left of the timeout. Without `timeoutMs`, the timeout still restarts in the queue. */
   readonly remainingMs?: number | undefined;
 }
 
@@ -83,8 +83,8 @@ export interface CallSlot {
   /** The load that includes this call. */
   readonly load: Load;
   readonly bytes: number;
-  /** The timeout of a call that has waited in the queue. */
-  readonly timeoutMs: number | undefined;
+  /** What is left of the timeout, if the call has waited in the queue. */
+  readonly remainingMs: number | undefined;
 }
 
 interface Waiter extends Linked<Waiter> {
@@ -92,6 +92,8 @@ interface Waiter extends Linked<Waiter> {
   readonly bytes: number;
   /** When the call times out, unless the default timeout applies and is restarted. */
   readonly deadlineMs: number;
+  /** The value of `stalledMs` when the call joined the queue. */
+  readonly stalledBeforeMs: number;
   readonly resolve: (slot: CallSlot) => void;
   readonly reject: (error: unknown) => void;
   readonly stopListening: (() => void) | undefined;
@@ -115,6 +117,12 @@ export class CallLimiter {
   inFlightMax = IN_FLIGHT_MAX;
   /** When the timeouts of the queued calls last restarted, as a `performance.now` timestamp. */
   restartedMs = Number.NEGATIVE_INFINITY;
+  /**
+   * The total time for which starting large bursts has blocked the event loop. A loop that starts 500,000 calls runs
+   * for seconds, during which not even its first request is written. Default timeouts therefore exclude this time.
+   */
+  stalledMs = 0;
+  private isMeasuringStall = false;
   private readonly connection: LimitedConnection;
   private readonly waiters = new LinkedList<Waiter>();
   private inFlight: Load = { calls: 0, bytes: 0 };
@@ -143,11 +151,22 @@ export class CallLimiter {
     const { ended, requestTimeoutMs } = this.connection;
     if (ended.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
     if (this.waiters.first === undefined) this.scheduleCheck();
+    if (!this.isMeasuringStall) void this.measureStall();
     const deadlineMs = performance.now() + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
     this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
     const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
     const stopListening = signal && onAbort(signal, () => this.fail(waiter));
-    const waiter = { call, bytes, deadlineMs, resolve, reject, stopListening, previous: undefined, next: undefined };
+    const waiter = {
+      call,
+      bytes,
+      deadlineMs,
+      stalledBeforeMs: this.stalledMs,
+      resolve,
+      reject,
+      stopListening,
+      previous: undefined,
+      next: undefined,
+    };
     this.waiters.append(waiter);
     return promise;
   }
@@ -175,10 +194,10 @@ export class CallLimiter {
     return this.inFlight.calls < this.inFlightMax.calls && this.inFlight.bytes < this.inFlightMax.bytes;
   }
 
-  private occupy(bytes: number, timeoutMs: number | undefined): CallSlot {
+  private occupy(bytes: number, remainingMs: number | undefined): CallSlot {
     this.inFlight.calls++;
     this.inFlight.bytes += bytes;
-    return { load: this.inFlight, bytes, timeoutMs };
+    return { load: this.inFlight, bytes, remainingMs };
   }
 
   private recordResponse({ wasProbe }: { readonly wasProbe: boolean }): void {
@@ -190,9 +209,19 @@ export class CallLimiter {
     if (this.waiters.first !== undefined) this.restartedMs = performance.now();
   }
 
-  private deadlineOf({ call, deadlineMs }: Waiter): number {
+  private async measureStall(): Promise<void> {
+    this.isMeasuringStall = true;
+    const beganMs = performance.now();
+    await Promise.resolve(); // resumes when the application's code has returned
+    const blockedMs = performance.now() - beganMs;
+    if (blockedMs > STALL_MS) this.stalledMs += blockedMs;
+    this.isMeasuringStall = false;
+  }
+
+  private deadlineOf({ call, deadlineMs, stalledBeforeMs }: Waiter): number {
     if (call.timeoutMs !== undefined) return deadlineMs;
-    return Math.max(deadlineMs, this.restartedMs + this.connection.requestTimeoutMs);
+    const extensionMs = this.stalledMs - stalledBeforeMs;
+    return Math.max(deadlineMs + extensionMs, this.restartedMs + this.connection.requestTimeoutMs);
   }
 
   /** Gives a queued call a slot, or rejects the call if it has no time left. */
@@ -227,16 +256,12 @@ export class CallLimiter {
   }
 
   private scheduleCheck(): void {
-    const dueMs = performance.now() + CHECK_INTERVAL_MS;
-    this.cancelCheck = startResponseTimer(CHECK_INTERVAL_MS, () => this.check(dueMs));
+    this.cancelCheck = startResponseTimer(CHECK_INTERVAL_MS, () => this.check());
   }
 
   /** Rejects the calls that have timed out, and sends a probe if one is due. */
-  private check(dueMs: number): void {
+  private check(): void {
     const nowMs = performance.now();
-    // Starting a very large burst stalls the event loop, and no response can be read during a stall.
-    const hasStalled = nowMs - dueMs > this.connection.requestTimeoutMs / 2;
-    if (hasStalled) this.restartedMs = nowMs;
     if (nowMs >= this.nextTimeoutMs) this.failExpired(nowMs);
     if (this.waiters.first === undefined) return;
     this.scheduleCheck();

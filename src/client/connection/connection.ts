@@ -295,11 +295,11 @@ export class Connection {
     try {
       if (isLimited(path, options))
         slot = calls.tryAcquire(message.length) ?? (await calls.enqueue(message.length, options));
-      const timeoutMs = slot?.timeoutMs ?? options.timeoutMs ?? options.remainingMs;
+      const remainingMs = slot?.remainingMs ?? options.remainingMs;
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.
       const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
-        this.#send(this.#requestOf(path, message, { ...options, metadata, timeoutMs }), earlier);
+        this.#send(this.#requestOf(path, message, { ...options, metadata, remainingMs }), earlier);
       const signIn = options.isBackground ? this.#backgroundSignIn : this.#signIn;
       if (!signIn) return await call(options.metadata);
       return await signIn.withToken(options, call);
@@ -424,7 +424,9 @@ export class Connection {
 
   #requestOf(path: string, message: Uint8Array, options: RequestOptions): Request {
     const nowMs = performance.now();
-    const deadlineMs = nowMs + (options.timeoutMs ?? this.requestTimeoutMs);
+    const deadlineMs = nowMs + (options.remainingMs ?? options.timeoutMs ?? this.requestTimeoutMs);
+    const { calls } = this.limiters;
+    const stalledBeforeMs = calls.stalledMs;
     return {
       path,
       message,
@@ -433,6 +435,7 @@ export class Connection {
       metadata: options.metadata,
       dialDeadlineMs: Math.min(deadlineMs, nowMs + this.#dialTimeoutMs),
       deadlineMs,
+      extensionMs: options.timeoutMs === undefined ? () => calls.stalledMs - stalledBeforeMs : undefined,
       signal: options.signal,
       onUnknown: options.onUnknown,
       isBackground: options.isBackground,

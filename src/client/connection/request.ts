@@ -45,6 +45,8 @@ export interface Request extends Background {
   readonly dialDeadlineMs: number;
   /** The deadline for the whole call, including retries, on the same clock. */
   readonly deadlineMs: number;
+  /** Returns the time by which the deadline has been postponed so far (see `CallLimiter.stalledMs`). */
+  readonly extensionMs?: (() => number) | undefined;
   /** The caller's signal. */
   readonly signal?: AbortSignal | undefined;
   /** Called after each attempt whose outcome is unknown. */
@@ -60,7 +62,7 @@ const BACKOFF_FROM_TRIES = 2;
 /** The minimum timeout of one attempt, unless the call has less time left. */
 const ATTEMPT_MS_MIN = 1000;
 /** A timer that fires this late indicates an event-loop stall. */
-const STALL_MS = 100;
+export const STALL_MS = 100;
 /** The code and text that etcd's clients use for a timeout. */
 const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context deadline exceeded" };
 export const QUEUE_TIMEOUT = "the call timed out in the client's queue and was not sent";
@@ -77,7 +79,7 @@ export async function sendWithRetries(
   request: Request,
   earlier?: IndeterminateError,
 ): Promise<Uint8Array> {
-  const { kind, deadlineMs } = request;
+  const { kind } = request;
   let { dialDeadlineMs } = request;
   /** Set if an attempt of an idempotent write may have been applied. No later failure can rule that out. */
   let indeterminate = earlier;
@@ -103,6 +105,7 @@ export async function sendWithRetries(
     if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
     if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
+    const deadlineMs = deadlineOf(request);
     const isUnsafeToRetry = meaning === "unknown" && kind === "write";
     const isFinal = isUnsafeToRetry || nowMs >= deadlineMs || error.code === "cancelled";
     if (isFinal) throw indeterminate ?? error;
@@ -113,7 +116,7 @@ export async function sendWithRetries(
     await pause(tries, request);
     // Stop if the backoff has reached the deadline. Another attempt would time out and hide the real error.
     const backoffEndMs = Math.max(nowMs + pauseMs(tries), performance.now());
-    if (backoffEndMs >= deadlineMs) throw indeterminate ?? cancellation(request) ?? error;
+    if (backoffEndMs >= deadlineOf(request)) throw indeterminate ?? cancellation(request) ?? error;
   }
 }
 
@@ -185,12 +188,12 @@ async function waitForLink(
   request: Request,
   { indeterminate, refusal }: EarlierAttempts,
 ): Promise<void> {
-  const { deadlineMs, isUrgent = false, isBackground } = request;
+  const { isUrgent = false, isBackground } = request;
   const signals = [request.signal, request.closed];
   const beganMs = performance.now();
   const dialTimeoutMs = request.dialDeadlineMs - beganMs;
   // The dial timeout is for a cluster that can't be reached, not for one that is busy.
-  let giveUpAtMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
+  let giveUpAtMs = members.wasReachedSince(beganMs) ? deadlineOf(request) : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
   let failedSearches = 0;
   while (linkFor(members, request) === undefined) {
@@ -209,6 +212,7 @@ async function waitForLink(
     // Remember the error, because the next search may not finish before the timeout.
     unreachable = failure ?? unreachable;
     const nowMs = performance.now();
+    const deadlineMs = deadlineOf(request);
     const hasStalled = nowMs - giveUpAtMs > STALL_MS;
     if (members.wasReachedSince(beganMs)) giveUpAtMs = deadlineMs;
     else if (hasStalled) giveUpAtMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
@@ -224,7 +228,7 @@ async function waitForLink(
     }
     if (failure !== undefined) {
       // End the backoff at `giveUpAtMs`. Sleeping past it would be mistaken for an event-loop stall above.
-      await pause(BACKOFF_FROM_TRIES + failedSearches, { ...request, deadlineMs: giveUpAtMs });
+      await pause(BACKOFF_FROM_TRIES + failedSearches, request, giveUpAtMs);
       failedSearches++;
     }
     throwIfCancelled(request, indeterminate);
@@ -236,7 +240,7 @@ async function waitForLink(
  * the request when it resumes.
  */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
-  const { kind, signal, deadlineMs, message } = request;
+  const { kind, signal, message } = request;
   const headers = headersOf({ ...request, endpoint });
   environment?.sending(channel.socket, request.path);
   return new Promise((resolve) => {
@@ -253,12 +257,14 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     };
     const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
     const startTimer = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
+      const deadlineMs = deadlineOf(request);
       const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined; // too long for a timer, so wait indefinitely
       const onTimeout = (): void => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
         if (isRepeatable && stream.hasResponse) cancelTimer = startTimer({ isRepeatable: false });
+        else if (deadlineOf(request) > deadlineMs) cancelTimer = startTimer({ isRepeatable });
         else stop(TIMED_OUT);
       };
       return startResponseTimer(waitMs, onTimeout, request);
@@ -266,6 +272,10 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     const hasOtherAddress = !isOnlyOne;
     let cancelTimer = startTimer({ isRepeatable: isSafeToResend && hasOtherAddress });
   });
+}
+
+function deadlineOf({ deadlineMs, extensionMs }: Request): number {
+  return deadlineMs + (extensionMs?.() ?? 0);
 }
 
 /** Returns the timeout of one attempt in milliseconds. A retryable request leaves time to try another member. */
@@ -287,7 +297,8 @@ export function cancellation({ closed, signal }: Pick<Request, "closed" | "signa
 }
 
 /** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */
-async function pause(tries: number, { signal, closed, deadlineMs, isBackground }: Request): Promise<void> {
+async function pause(tries: number, request: Request, deadlineMs = deadlineOf(request)): Promise<void> {
+  const { signal, closed, isBackground } = request;
   if (tries < BACKOFF_FROM_TRIES) return;
   const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
   await within(undefined, { timeMs: endMs, signals: [signal, closed], isBackground });

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { IN_FLIGHT_MAX } from "../../../src/client/connection/call-limiter.ts";
 import { type Client, IndeterminateError, KV, RpcError } from "../../../src/client/index.ts";
+import * as clock from "../../../src/client/real-time.ts";
 import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
 
 const LIMIT = 4;
@@ -60,6 +61,19 @@ testOnStage("a burst that outlasts the request timeout completes, and the client
   const peak = slowDown(stage);
   assert.deepEqual(await burst(client), []);
   assert.deepEqual([peak(), lock.lost.aborted], [LIMIT, false]);
+});
+
+testOnStage("the time that it takes to start a burst does not count towards its timeouts", async (stage) => {
+  const { client } = await limitedProgram(stage);
+  // Virtual time cannot pass in synchronous code. So the client's clock jumps, and then stands still until the virtual
+  // time has caught up. The paused member does not respond until then.
+  const stallMs = 1.5 * TIMEOUT_MS;
+  const { performance } = clock;
+  const endMs = performance.now() + stallMs;
+  stage.run.inflict({ kind: "pause", target: "m1", ms: stallMs });
+  const errors = burst(client);
+  using _ = clock.useClock({ ...clock, performance: { now: () => Math.max(endMs, performance.now()) } });
+  assert.deepEqual(await errors, []);
 });
 
 testOnStage("without responses, queued calls fail as unsent after one request timeout", async (stage) => {
