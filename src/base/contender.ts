@@ -1,7 +1,7 @@
-// The definition of a contender: a holder or waiter of a lock or an election. The client and the web UI must agree on it.
+// The definition of a contender: a holder or waiter of a lock or an election. The client and the web UI share it.
 //
 // A contender for `name` is a key `name/ID` that is attached to the lease with that id. etcd's clients write the id in
-// hexadecimal, and npm's etcd3 in decimal. It is signed in some languages, and unsigned in others. For the name "users":
+// hexadecimal, and npm's etcd3 in decimal. It is signed in some languages, and unsigned in others. For "users":
 //     users/1a        lease 0x1a    a contender
 //     users/26        lease 0x1a    a contender
 //     users/27        lease 0x1a    data
