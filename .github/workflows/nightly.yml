@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's clone
         run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run all
@@ -39,7 +39,7 @@ jobs:
       - run: npm run setup
       - run: npm run seeds -- --minutes 60
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: failing-seeds
           path: runs/

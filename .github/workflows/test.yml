@@ -28,7 +28,7 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's clone
         run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run
