@@ -72,6 +72,61 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     assert.deepEqual([await lock.stop("SIGTERM"), lock.stdout], [9, "started\ncleaned\n"]);
   });
 
+  test("a job that handles SIGTERM can let its child finish, even after a second signal", async () => {
+    const script = `trap 'echo draining' TERM; '${STEP}' drain & wait; wait`;
+    const lock = start(job("drain", script, "--grace-period=1h"));
+    await lock.prints("started");
+    lock.kill("SIGTERM");
+    await lock.prints("draining");
+    lock.kill("SIGTERM");
+    await lock.prints("waiting for these processes", { on: "stderr" });
+    finish("drain");
+    assert.deepEqual([await lock.ended(), lock.stdout], [0, "started\ndraining\n"]);
+  });
+
+  const server = "sh -c 'echo started; exec sleep 600'";
+  for (const period of ["0", "200ms"]) {
+    test(`a foreground command that delays a trap is stopped after a grace period of ${period}`, async () => {
+      const lock = start(job(`grace${period}`, `trap 'exit 9' TERM; ${server}`, `--grace-period=${period}`));
+      await lock.prints("started");
+      assert.equal(await lock.stop("SIGTERM"), 9);
+      assert.equal(lock.stderr.includes("after the grace period"), period !== "0");
+    });
+  }
+
+  test("the end of the grace period spares cleanup commands", async () => {
+    const script = `trap "'${STEP}' spare" TERM; sleep 600 & echo ready; wait`;
+    const lock = start(job("spare", script, "--grace-period=500ms"));
+    await lock.prints("ready");
+    lock.kill("SIGTERM");
+    await lock.prints("after the grace period", { on: "stderr" });
+    finish("spare");
+    await lock.ended();
+    assert.equal(lock.stdout, "ready\nstarted\n");
+  });
+
+  for (const when of ["before", "during"]) {
+    test(`a lock that is lost ${when} the grace period stops all descendants immediately`, async () => {
+      const script = `trap 'echo draining' TERM; ${server} & wait; wait`;
+      const lock = start(job(when, script, "--grace-period=1h", "--ttl=600"));
+      await lock.prints("started");
+      if (when === "during") {
+        lock.kill("SIGTERM");
+        await lock.prints("draining");
+      }
+      await client.delete(`${when}/`, { prefix: true });
+      assert.equal(await lock.ended(), 1);
+    });
+  }
+
+  test("a flag that may be meant for the program causes a warning", async () => {
+    const taken = await run(["lock", "flags", "echo", "ran", "--timeout", "5m"]);
+    assert.match(taken.stderr, /warning: --timeout applies to keelson lock/);
+    assert.deepEqual([taken.status, taken.stdout], [0, "ran\n"]);
+    const passed = await run(["lock", "--ttl", "60", "flags", "--timeout=5m", "--", "echo", "--timeout"]);
+    assert.deepEqual([passed.stdout, passed.stderr], ["--timeout\n", ""]);
+  });
+
   test("zombies and suspended processes don't block the release", async () => {
     const lock = start(job("zombie", "true & sleep 600 & kill -STOP $!; echo started; exec sleep 600"));
     await lock.prints("started");

@@ -13,24 +13,34 @@ import { writeStderr } from "../../platform/terminal/index.ts";
 import { hasEnvironment, listProcesses, type ProcessEntry } from "./process-table.ts";
 import { startProgram } from "./run-program.ts";
 import { TERMINATING_SIGNALS, whenAborted } from "./session.ts";
+import { formatDuration } from "./units.ts";
 
 const POLL_INTERVAL_MS = 50;
 
 type Environment = Readonly<Record<string, string>>;
 
+interface JobOptions {
+  /** Additional environment variables, which must be unique to this job. */
+  readonly environment: Environment;
+  /** Stops the job. */
+  readonly signal: AbortSignal;
+  /** How long the program has to stop its own descendants. */
+  readonly gracePeriodMs: number;
+  /** Ends the grace period early. */
+  readonly lockLost: AbortSignal;
+}
+
 /**
- * Like `runProgram`, but aborting `signal` also sends SIGTERM to the program's descendants, and waits without a time
- * limit until they have exited. `environment` must be unique to this job.
+ * Like `runProgram`, but aborting `signal` also stops the program's descendants, and waits without a time limit until
+ * they have exited.
  */
-export async function runJob(
-  program: readonly string[],
-  { environment, signal }: { readonly environment: Environment; readonly signal: AbortSignal },
-): Promise<number> {
+export async function runJob(program: readonly string[], options: JobOptions): Promise<number> {
+  const { environment, signal } = options;
   let remaining: readonly ProcessEntry[] = [];
   // Without a listener, a second signal would kill this process, and the lock would expire under the running job.
   const reportRemaining = (): void => {
     if (remaining.length === 0) return;
-    writeStderr(`keelson: waiting for these processes to exit: ${remaining.map(({ pid }) => pid).join(" ")}\n`);
+    writeStderr(`keelson: waiting for these processes to exit: ${formatPids(remaining)}\n`);
   };
   for (const name of TERMINATING_SIGNALS) process.on(name, reportRemaining);
   try {
@@ -38,7 +48,7 @@ export async function runJob(
     await Promise.race([exited, whenAborted(signal)]);
     await nextIteration(); // the program's exit may be reported just before the Ctrl-C that caused it
     if (signal.aborted) {
-      for await (const processes of terminate(child, environment)) remaining = processes;
+      for await (const processes of terminate(child, options)) remaining = processes;
     }
     return await exited;
   } finally {
@@ -47,18 +57,40 @@ export async function runJob(
 }
 
 /**
- * Signals the job, and yields its remaining processes until there are none. A process that starts after the signal
- * may be a cleanup command of a shell's trap, so it is signalled only if it outlives its parent.
+ * Sends SIGTERM to the job's processes, at most once each, and yields the remaining processes until there are none.
+ *
+ * A process is signalled when its parent has exited, so that a parent that handles SIGTERM can let its children finish.
+ * That alone would never stop `trap cleanup TERM; server`, because a shell runs a trap only after its foreground
+ * command has exited. So the original descendants are also signalled when the grace period expires. Newer processes
+ * are not, because they may be the trap's cleanup commands.
  */
-async function* terminate(child: ChildProcess, environment: Environment): AsyncGenerator<readonly ProcessEntry[]> {
+async function* terminate(
+  child: ChildProcess,
+  { environment, gracePeriodMs, lockLost }: JobOptions,
+): AsyncGenerator<readonly ProcessEntry[]> {
   const signalled = new Set<string>();
+  const isUnsignalled = (entry: ProcessEntry): boolean => !signalled.has(identityOf(entry));
+  const signalOnce = (targets: readonly ProcessEntry[]): void => {
+    for (const target of targets.filter(isUnsignalled)) {
+      sendTerm(target.pid);
+      signalled.add(identityOf(target));
+    }
+  };
   try {
     let processes = await findProcesses(child, environment, []);
-    let targets = processes;
+    const original = new Set(processes.map(identityOf));
+    const deadlineMs = performance.now() + gracePeriodMs;
+    let isInGracePeriod = true;
     while (processes.length > 0) {
-      for (const target of targets) {
-        if (!signalled.has(identityOf(target))) sendTerm(target.pid);
-        signalled.add(identityOf(target));
+      signalOnce(rootsOf(processes));
+      if (isInGracePeriod && (lockLost.aborted || gracePeriodMs === 0)) {
+        isInGracePeriod = false;
+        signalOnce(processes);
+      } else if (isInGracePeriod && performance.now() >= deadlineMs) {
+        isInGracePeriod = false;
+        const overdue = processes.filter((entry) => original.has(identityOf(entry)) && isUnsignalled(entry));
+        reportOverdue(overdue, gracePeriodMs);
+        signalOnce(overdue);
       }
       yield processes;
       await delay(POLL_INTERVAL_MS);
@@ -66,7 +98,6 @@ async function* terminate(child: ChildProcess, environment: Environment): AsyncG
       processes = await findProcesses(child, environment, known);
       // A listing is not atomic: it misses both a parent that exits meanwhile and the child that it has just forked.
       if (processes.length === 0) processes = await findProcesses(child, environment, known);
-      targets = rootsOf(processes);
     }
   } catch (error) {
     writeStderr(
@@ -74,6 +105,16 @@ async function* terminate(child: ChildProcess, environment: Environment): AsyncG
     );
   }
   if (signalled.size === 0) child.kill("SIGTERM");
+}
+
+function reportOverdue(overdue: readonly ProcessEntry[], gracePeriodMs: number): void {
+  if (overdue.length === 0) return;
+  const reason = `the job is still running after the grace period of ${formatDuration(gracePeriodMs)}`;
+  writeStderr(`keelson: ${reason}; sending SIGTERM to its descendants: ${formatPids(overdue)}\n`);
+}
+
+function formatPids(processes: readonly ProcessEntry[]): string {
+  return processes.map(({ pid }) => pid).join(" ");
 }
 
 /** The job's running processes. `known` is the previous result. */

@@ -13,8 +13,8 @@ interface Contest<Held> {
   readonly ttlSeconds: number;
   /** Waits in the queue. Must reject when `interrupted` is aborted. */
   acquire(lease: KeptLease, interrupted: AbortSignal): Promise<Held>;
-  /** Runs while the lease is renewed. `ended` is aborted by a signal, or when the lease is lost. */
-  hold(held: Held, ended: AbortSignal): Promise<void>;
+  /** Runs while the lease is renewed. `ended` is aborted by a signal, or when the lease is `lost`. */
+  hold(held: Held, ended: AbortSignal, lost: AbortSignal): Promise<void>;
 }
 
 /**
@@ -31,7 +31,7 @@ export async function holdWithLease<Held>(session: Session, contest: Contest<Hel
     const held = await contest.acquire(lease, signal);
     signal.throwIfAborted();
     isHeld = true;
-    if (!lease.lost.aborted) await contest.hold(held, AbortSignal.any([signal, lease.lost]));
+    if (!lease.lost.aborted) await contest.hold(held, AbortSignal.any([signal, lease.lost]), lease.lost);
     if (lease.lost.aborted) throw new CommandFailure(`lost the ${subject}: its lease could not be renewed in time`);
   } catch (error) {
     if (signal.aborted && !isHeld) throw new CommandFailure(`interrupted while waiting for the ${subject}`);

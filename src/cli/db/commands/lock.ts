@@ -2,6 +2,7 @@
 import { type Command, Option } from "commander";
 import { type Connection, type KeptLease, Lock } from "../../../client/index.ts";
 import { firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { runJob } from "../job.ts";
@@ -14,6 +15,8 @@ interface LockFlags {
   readonly wait: boolean;
   /** In milliseconds. */
   readonly timeout?: number;
+  /** In milliseconds. */
+  readonly gracePeriod: number;
 }
 
 interface Waiter {
@@ -32,6 +35,9 @@ class LockBusy extends CommandFailure {
 }
 
 const RECHECK_INTERVAL_MS = 50;
+const DEFAULT_GRACE_PERIOD = "30s";
+/** Flags that may be meant for the program. Scripts written for etcdctl put the other flags last on purpose. */
+const AMBIGUOUS_FLAGS = ["--no-wait", "--timeout", "--grace-period"];
 
 const HELP = `
 Examples:
@@ -42,8 +48,9 @@ Examples:
 The program receives the lock's key and revision in the environment variables
 ETCD_LOCK_KEY and ETCD_LOCK_REV.
 
-After SIGINT, SIGTERM or SIGHUP, or if the lock is lost, keelson sends SIGTERM to
-the program and its descendants, and releases the lock when they have exited.
+After SIGINT, SIGTERM or SIGHUP, keelson sends SIGTERM to the program, and to each
+descendant when its parent has exited or --grace-period has passed. The lock is
+released when they have all exited. If the lock is lost, there is no grace period.
 If keelson crashes or cannot reach the cluster, the lock expires after --ttl seconds.
 
 Exit status: the program's exit status; 75 the lock is busy (--no-wait, --timeout);
@@ -68,20 +75,48 @@ export function lockCommand(): Command {
         .argParser(duration)
         .conflicts("wait"),
     )
+    .addOption(
+      new Option("--grace-period <time>", "time for the program to stop its descendants; 0 signals them immediately")
+        .argParser(duration)
+        .default(duration(DEFAULT_GRACE_PERIOD), DEFAULT_GRACE_PERIOD),
+    )
     .addHelpText("after", HELP)
+    .hook("preAction", warnAboutFlagsAfterProgram)
     .sessionAction((session, name: string, program: readonly string[], flags: LockFlags) => {
       const timeoutMs = flags.wait ? flags.timeout : 0;
       return holdWithLease(session, {
         subject: "lock",
         ttlSeconds: flags.ttl,
         acquire: (lease, signal) => acquire(session.connection, { name, lease, signal }, timeoutMs),
-        hold: async (lock, ended) => {
+        hold: async (lock, ended, lockLost) => {
           if (program.length === 0) return printKeyAndWait(session, lock.key, ended);
           const environment = { ETCD_LOCK_KEY: lock.key, ETCD_LOCK_REV: String(lock.header.revision) };
-          process.exitCode = await runJob(program, { environment, signal: ended });
+          process.exitCode = await runJob(program, {
+            environment,
+            signal: ended,
+            gracePeriodMs: flags.gracePeriod,
+            lockLost,
+          });
         },
       });
     });
+}
+
+/** Without `--`, as in `keelson lock job tool --timeout 5m`, the flag is ours, and the program never receives it. */
+function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
+  const words = parent?.args.slice(1) ?? [];
+  let operands = 0; // the lock's name, the program, and its arguments
+  for (let at = 0; at < words.length && words[at] !== "--"; at++) {
+    const word = words[at] ?? "";
+    const [flag = ""] = word.split("=");
+    if (!word.startsWith("-")) operands++;
+    else if (operands >= 2 && AMBIGUOUS_FLAGS.includes(flag))
+      writeStderr(
+        `keelson: warning: ${flag} applies to keelson lock; to pass it to the program, put -- before the program\n`,
+      );
+    const takesValue = options.some(({ long, short, required }) => required && (word === long || word === short));
+    if (takesValue) at++;
+  }
 }
 
 /** Throws LockBusy if another client holds the lock after `timeoutMs`. */
