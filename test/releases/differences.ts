@@ -151,4 +151,22 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "correction",
     reason: "In 0.4.0 an update of a busy counter conflicted forever.",
   },
+  {
+    program: "fd19d06f/client.mjs",
+    step: "a JSON replacer formats a lease ID",
+    was: "'ff'",
+    is: "'255'",
+    kind: "contradiction",
+    reason:
+      "In 0.4.0 a replacer receives IDs as bigints. 0.5.0 adds toJSON, which runs first and cannot detect a replacer. Without it, programs for 0.5.0 would throw.",
+  },
+  {
+    program: "fd19d06f/command-line.sh",
+    step: "keelson lock graceful --ttl 3600 -- sh graceful-job.sh 2>/dev/null",
+    was: "status 0",
+    is: "the child finished\nstatus 0",
+    kind: "contradiction",
+    reason:
+      "0.4.0 signals only the job, which can let its children finish. 0.5.0 signals all descendants at once. Today that happens only after --grace-period.",
+  },
 ];
