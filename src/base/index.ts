@@ -14,7 +14,7 @@ export { parseDurationMs } from "./duration.ts";
 export { asError, isSystemError, messageOf, stackOf, UsageError } from "./errors.ts";
 export { Heap } from "./heap.ts";
 export { escapeHtml } from "./html.ts";
-export { JsonError, parseJsonInput } from "./json.ts";
+export { JsonError, parseJsonInput, splitJsonRecords } from "./json.ts";
 export { toListenUrl } from "./listen-url.ts";
 export { ownValue } from "./own-value.ts";
 export { printable, printableCopy, printableLines } from "./printable.ts";

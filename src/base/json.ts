@@ -49,6 +49,22 @@ export function parseJsonInput(text: string, reviver?: Parameters<typeof JSON.pa
   }
 }
 
+/**
+ * Splits a sequence of JSON values, such as JSON Lines or the output of jq, into the text and the first line of each
+ * value. A top-level array is split into its items. Throws JsonError when it reaches invalid JSON.
+ */
+export function* splitJsonRecords(text: string): Generator<{ readonly json: string; readonly line: number }> {
+  const scanner = new Scanner(text);
+  while (scanner.skipToRecord()) {
+    if (!scanner.takes("[")) yield scanner.readRecord();
+    else if (!scanner.takes("]")) {
+      do yield scanner.readRecord();
+      while (scanner.takes(","));
+      scanner.expect("]");
+    }
+  }
+}
+
 /** Most texts can't be too deep, and counting is much quicker than checking. */
 function hasManyBrackets(text: string): boolean {
   if (text.length <= JSON_DEPTH_MAX) return false;
@@ -61,30 +77,61 @@ function hasManyBrackets(text: string): boolean {
 }
 
 const SPACE = /[ \t\r\n]*/y;
+/** Includes the byte order mark, with which each of several concatenated files may begin. */
+const UNICODE_SPACE = /\s*/y;
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 /** Everything but control characters, the quote and the backslash. */
 const UNESCAPED = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 
-/** Follows the grammar of RFC 8259 without recursion, and throws JsonError at the first mistake. */
+/** Throws JsonError at the first mistake. */
 function checkSyntax(text: string): void {
   const scanner = new Scanner(text);
-  const closers: string[] = [];
-  do {
-    if (closers.at(-1) === "}") scanner.skipName();
-    const closer = scanner.beginValue({ depth: closers.length });
-    if (closer !== undefined && !scanner.takes(closer)) closers.push(closer);
-    else while (closers.length > 0 && !scanner.takes(",")) scanner.expect(closers.pop() ?? "");
-  } while (closers.length > 0);
+  scanner.skipValue();
   scanner.expectEnd();
 }
 
 class Scanner {
   private readonly text: string;
   private offset = 0;
+  /** The line of the latest record, and the offset of the line feed that ends this line, or -1 on the last line. */
+  private line = 1;
+  private lineEnd: number;
 
   constructor(text: string) {
     this.text = text;
+    this.lineEnd = text.indexOf("\n");
+  }
+
+  /** Skips the white space between records. Returns false at the end of the text. */
+  skipToRecord(): boolean {
+    this.skips(UNICODE_SPACE);
+    return this.offset < this.text.length;
+  }
+
+  readRecord(): { readonly json: string; readonly line: number } {
+    this.skipToRecord();
+    const { text, offset: start } = this;
+    for (; this.lineEnd >= 0 && this.lineEnd < start; this.line++) this.lineEnd = text.indexOf("\n", this.lineEnd + 1);
+    try {
+      this.skipValue();
+    } catch (error) {
+      // A truncated record is noticed only where the next record begins, but that line is not the one to fix.
+      const isAtNextRecord = text.startsWith("\n{", this.offset - 1);
+      throw isAtNextRecord ? new JsonError(text, start, { problem: "not JSON: unfinished record" }) : error;
+    }
+    return { json: text.slice(start, this.offset), line: this.line };
+  }
+
+  /** Follows the grammar of RFC 8259 without recursion. */
+  skipValue(): void {
+    const closers: string[] = [];
+    do {
+      if (closers.at(-1) === "}") this.skipName();
+      const closer = this.beginValue({ depth: closers.length });
+      if (closer !== undefined && !this.takes(closer)) closers.push(closer);
+      else while (closers.length > 0 && !this.takes(",")) this.expect(closers.pop() ?? "");
+    } while (closers.length > 0);
   }
 
   /** Skips white space, and then `character` if it is next. */
@@ -104,7 +151,7 @@ class Scanner {
     if (this.offset < this.text.length) throw this.unexpected();
   }
 
-  skipName(): void {
+  private skipName(): void {
     this.expect('"');
     this.skipRestOfString();
     this.expect(":");
@@ -113,7 +160,7 @@ class Scanner {
   /**
    * Skips a string or a literal. At an array or an object, skips only its bracket, and returns the one that closes it.
    */
-  beginValue({ depth }: { readonly depth: number }): string | undefined {
+  private beginValue({ depth }: { readonly depth: number }): string | undefined {
     if (this.takes('"')) return void this.skipRestOfString();
     const closer = this.takes("[") ? "]" : this.takes("{") ? "}" : undefined;
     if (closer === undefined && !this.skips(LITERAL)) throw this.unexpected();

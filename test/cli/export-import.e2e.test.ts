@@ -97,6 +97,21 @@ for (const product of PRODUCTS) {
       assert.equal(await countKeys("b/"), 9);
     });
 
+    test("without overwriting, keys that are written before or during the import keep their values", async () => {
+      await client.put("n/1000", "before");
+      const { signal } = new AbortController();
+      const importer = new Importer(client.connection, parseKeyFile(records("n/", 4)), signal, { overwrite: false });
+      await importer.plan();
+      await client.put("n/1002", "during");
+      await importer.write();
+      assert.partialDeepStrictEqual(importer.counts(), { created: 2, updated: 0, existing: 2 });
+      const { kvs } = await client.get("n/", { prefix: true });
+      assert.deepEqual(
+        kvs.map((kv) => kv.text),
+        ["before", "v", "during", "v"],
+      );
+    });
+
     test("an oversized value is found before the first write", async () => {
       const { status, stderr } = await run(["import"], records("c/", 50) + records("c/z", 1, "x".repeat(300_000)));
       assert.match(stderr, /with 0 keys written.*\(line 51\).*--max-request-bytes/s);
@@ -151,6 +166,12 @@ for (const product of PRODUCTS) {
       const rejected = await run(["import"], response("empty/a", "empty/b", "empty/c"));
       assert.match(rejected.stderr, /would erase the value of "empty\/c" \(line 1\)/);
       assert.deepEqual([rejected.status, await countKeys("empty/")], [2, 2]);
+    });
+
+    test("an import from Consul warns about non-zero flags", async () => {
+      const input = JSON.stringify([0, 42].map((flags) => ({ key: `consul/${flags}`, flags, value: btoa("true") })));
+      assert.match((await run(["import"], input)).stderr, /warning: .*dropped from 1 key, starting with "consul\/42"/);
+      assert.equal((await client.getKey("consul/42"))?.text, "true");
     });
 
     test("an import finishes after its output pipes are closed", async () => {

@@ -20,13 +20,16 @@ import { formatBytes } from "../units.ts";
 
 interface ImportFlags extends DatabaseFlags {
   readonly dryRun?: boolean;
+  readonly overwrite: boolean;
 }
 
 const HELP = `
 Examples:
   keelson import config.jsonl --dry-run
   keelson import config.jsonl
+  keelson import old.jsonl --no-overwrite
   etcdctl get config/ --prefix -w json | keelson import -
+  consul kv export config/ | keelson import -
 
 The whole input is validated before the first write. The size limit is ${formatBytes(DATA_BYTES_MAX)}
 and ${IMPORT_KEYS_MAX} keys. Unchanged keys, and keys that have a lease in the input or in
@@ -34,9 +37,12 @@ the cluster, are skipped. After a failure, it is safe to run the import again.`;
 
 export function importCommand(): Command {
   return new DatabaseCommand("import")
-    .description("Imports the output of `keelson export` or `etcdctl get -w json`. An import never deletes a key.")
+    .description(
+      "Imports the output of `keelson export`, `etcdctl get -w json` or `consul kv export`. An import never deletes a key.",
+    )
     .argument("[file]", "input file; use - or omit the file to read standard input")
     .option("--dry-run", "list the keys that would change, and write nothing")
+    .option("--no-overwrite", "only create missing keys, and skip the keys that exist")
     .addHelpText("after", HELP)
     .action(async (file: string | undefined, flags: ImportFlags) => {
       if (file === undefined && process.stdin.isTTY)
@@ -44,6 +50,7 @@ export function importCommand(): Command {
       await inSession(flags, async (session) => {
         const entries = await readEntries(file ?? "-");
         if (entries.length === 0) writeStderr("keelson: warning: the input has no keys\n");
+        warnAboutDroppedFlags(entries);
         await importEntries(session, entries, flags);
       });
     });
@@ -61,13 +68,21 @@ async function readEntries(file: string): Promise<readonly Entry[]> {
   }
 }
 
+function warnAboutDroppedFlags(entries: readonly Entry[]): void {
+  const flagged = entries.filter(({ hasFlags }) => hasFlags);
+  const [first] = flagged;
+  if (first === undefined) return;
+  const keys = `${keyCount(flagged.length)}, starting with ${describeEntry(first)}`;
+  writeStderr(`keelson: warning: Consul's flags cannot be stored; non-zero flags are dropped from ${keys}\n`);
+}
+
 async function importEntries(
   session: Session,
   entries: readonly Entry[],
-  { dryRun = false }: ImportFlags,
+  { dryRun = false, overwrite }: ImportFlags,
 ): Promise<void> {
   const { signal, stop } = untilInterrupted();
-  const importer = new Importer(session.connection, entries, signal);
+  const importer = new Importer(session.connection, entries, signal, { overwrite });
   const status = new StatusLines(process.stderr);
   status.showPeriodically(() => [importer.progress()]);
   try {
@@ -110,14 +125,15 @@ function importRendering(importer: Importer, { dryRun }: { readonly dryRun: bool
   const changes = dryRun ? [...importer.changes] : [];
   return {
     simple: (hex) => {
-      const { created, updated, unchanged, leasedInInput, leasedInTarget } = counts;
+      const { created, updated, unchanged, existing, leasedInInput, leasedInTarget } = counts;
       const list = changes.map(([{ key }, action]) => `${action} ${cell(key, hex)}\n`).join("");
       const changed = dryRun
         ? `Dry run: ${created} to create, ${updated} to update`
         : `${created} created, ${updated} updated`;
+      const kept = existing === undefined ? "" : `, ${existing} skipped as existing`;
       const leased = leasedInInput + leasedInTarget;
       const places = leased === 0 ? "" : ` (${leasedInInput} in the input, ${leasedInTarget} in the target)`;
-      return `${list}${changed}, ${unchanged} unchanged, ${leased} skipped with a lease${places}\n`;
+      return `${list}${changed}, ${unchanged} unchanged${kept}, ${leased} skipped with a lease${places}\n`;
     },
     json: () => {
       if (!dryRun) return counts;

@@ -6,25 +6,31 @@ import { requestBytesOf, sendInBatches } from "./batches.ts";
 import { describeEntry, type Entry, keyCount } from "./key-file.ts";
 
 /** Numbers of keys. Each key of the input is in exactly one category. */
-type ImportCounts = Record<"created" | "updated" | "unchanged" | "leasedInInput" | "leasedInTarget", number>;
+type ImportCounts = Record<"created" | "updated" | "unchanged" | "leasedInInput" | "leasedInTarget", number> & {
+  /** Present only if overwriting is disabled: keys that have a different value, or were created during the import. */
+  existing?: number;
+};
 
 /** Call `plan`, then `write`. Both reject with RpcError, or with the reason of `signal`. */
 export class Importer {
-  /** The keys to write, in input order. A key that gets a lease before it is written is removed. */
+  /** The keys to write, in input order. A key that `write` has to skip is removed. */
   readonly changes = new Map<Entry, "create" | "update">();
   readonly #connection: Connection;
   readonly #entries: readonly Entry[];
   readonly #signal: AbortSignal;
-  readonly #skipped = { unchanged: 0, leasedInInput: 0, leasedInTarget: 0 };
+  readonly #overwrite: boolean;
+  readonly #skipped = { unchanged: 0, existing: 0, leasedInInput: 0, leasedInTarget: 0 };
   #written = 0;
   #lastWritten: Entry | undefined;
   /** The request that is in flight or has failed. */
   #request: { readonly batch: readonly Entry[]; readonly isWrite: boolean } | undefined;
 
-  constructor(connection: Connection, entries: readonly Entry[], signal: AbortSignal) {
+  /** With `overwrite: false`, the import only creates missing keys. */
+  constructor(connection: Connection, entries: readonly Entry[], signal: AbortSignal, { overwrite = true } = {}) {
     this.#connection = connection;
     this.#entries = entries;
     this.#signal = signal;
+    this.#overwrite = overwrite;
   }
 
   /** Finds the changes without writing. Reads no ranges, because they could include keys that the user cannot read. */
@@ -41,7 +47,8 @@ export class Importer {
         if (current === undefined) this.changes.set(entry, "create");
         else if (current.lease !== 0n) this.#skipped.leasedInTarget++;
         else if (entry.value.equals(current.value)) this.#skipped.unchanged++;
-        else this.changes.set(entry, "update");
+        else if (this.#overwrite) this.changes.set(entry, "update");
+        else this.#skipped.existing++;
       }
     });
   }
@@ -56,13 +63,15 @@ export class Importer {
   /** Counts the planned changes after `plan`, and the actual changes after `write`. */
   counts(): ImportCounts {
     const created = [...this.changes.values()].filter((action) => action === "create").length;
-    return { created, updated: this.changes.size - created, ...this.#skipped };
+    const { existing, ...skipped } = this.#skipped;
+    const counts = { created, updated: this.changes.size - created, ...skipped };
+    return this.#overwrite ? counts : { ...counts, existing };
   }
 
   /** Describes the progress in one line. */
   progress(): string {
-    const { unchanged, leasedInInput, leasedInTarget } = this.#skipped;
-    const compared = this.changes.size + unchanged + leasedInInput + leasedInTarget;
+    const { unchanged, existing, leasedInInput, leasedInTarget } = this.#skipped;
+    const compared = this.changes.size + unchanged + existing + leasedInInput + leasedInTarget;
     if (compared < this.#entries.length) return `Compared ${compared} of ${keyCount(this.#entries.length)}`;
     return `Wrote ${this.#written} of ${keyCount(this.changes.size)}`;
   }
@@ -88,10 +97,13 @@ export class Importer {
     await this.#commit(txn, [largest], { isWrite: false });
   }
 
-  /** A put would detach a lease that a key has gained since `plan`. Such keys are found by bisection, and skipped. */
+  /**
+   * Since `plan`, a key may have gained a lease, which a put would detach, or may have been created, which matters if
+   * overwriting is disabled. The transaction then fails, and such keys are found by bisection and skipped.
+   */
   async #writeBatch(batch: readonly Entry[]): Promise<void> {
     const txn = new Txn(this.#connection, {
-      when: batch.map(({ key }) => compare.lease(key, "=", 0n)),
+      when: batch.map(({ key }) => (this.#overwrite ? compare.lease(key, "=", 0n) : compare.version(key, "=", 0))),
       do: batch.map(({ key, value }) => op.put(key, value)),
     });
     const { succeeded } = await this.#commit(txn, batch, { isWrite: true });
@@ -100,7 +112,8 @@ export class Importer {
       this.#lastWritten = batch.at(-1);
     } else if (batch.length === 1) {
       for (const entry of batch) this.changes.delete(entry);
-      this.#skipped.leasedInTarget++;
+      if (this.#overwrite) this.#skipped.leasedInTarget++;
+      else this.#skipped.existing++;
     } else {
       const middle = Math.ceil(batch.length / 2);
       await this.#writeBatch(batch.slice(0, middle));

@@ -31,6 +31,17 @@ test("an invalid line is rejected with its number", () => {
     ['{"key":"b","value":"","key":"c"}', /appears twice/],
     ['{"key_base64":"YQ==","value":""}', /duplicate key "a", first seen on line 1/],
     ['{"header":{},"kvs":[{"key":"Yg==","value":"Yg=="}],"more":true}', /--limit/],
+    ['{"key":"b","flags":0,"value":"plain text"}', /Consul.*not standard base64/],
+    ['{"key":"b","flags":"0","value":""}', /base64.*must be an integer/],
+    ['{"key":"b","flags":0,"value":"","value":""}', /appears twice/],
+    ['{"key":"Yg==","create_revision":2,"value":"Yg=="}', /contains base64/],
+    ['[{"LockIndex":0,"Key":"b","Flags":0,"Value":"Yg=="}]', /contains base64/],
+    ['{"key":"b","value":""\n{"key":"c","value":""}', /not JSON: unfinished record/],
+    ['[{"key":"b","value":""}', /not JSON: unexpected end/],
+    ['[{"key":"b","value":""},]', /not JSON/],
+    ['[{"key":"b","value":""} {"key":"c","value":""}]', /not JSON/],
+    ["[[]]", /expected an object/],
+    ["[".repeat(3000), /nested deeper/],
     ['{"header":{},"count":1}', /--count-only/],
     ['{"header":{},"deleted":1}', /unknown field/],
   ] as const)
@@ -47,6 +58,41 @@ test("etcdctl's output may be empty or pretty-printed, and have empty values and
   }
   assert.throws(() => parseKeyFile(pretty.replace("eA==", "?")), { line: 7, message: /^kvs\[1\]: "value"/ });
   assert.throws(() => parseKeyFile(pretty.replace('"eA=="', "?")), { line: 9, message: /not JSON/ });
+});
+
+test("records may have any layout, and keep their line numbers", () => {
+  const records = [
+    { key: "a", value: '}]\n{"' },
+    { key: "b", value: "\\" },
+  ];
+  const compact = records.map((record) => JSON.stringify(record));
+  for (const [text, lines] of [
+    [compact.join(""), [1, 1]],
+    [compact.join("\n\u00a0\f\n\ufeff"), [1, 3]],
+    [records.map((record) => JSON.stringify(record, undefined, 2)).join("\n"), [1, 5]],
+    [JSON.stringify(records, undefined, "\t"), [2, 6]],
+    [`[ ]\n[${compact.join("]\r\n[")}]`, [2, 3]],
+  ] as const) {
+    const entries = parseKeyFile(text).map(({ key, value, line }) => ({ key: `${key}`, value: `${value}`, line }));
+    assert.deepEqual(
+      entries,
+      records.map((record, at) => ({ ...record, line: lines[at] })),
+    );
+    assert.throws(() => parseKeyFile(text.replace('"b"', "7")), { line: lines[1], message: /must be a string/ });
+  }
+});
+
+test("only records with Consul's flags field are decoded from base64", () => {
+  const entries = parseKeyFile(`[
+    {"key": "a", "flags": 0, "value": "dHJ1ZQ==", "namespace": "default"},
+    {"key": "b/", "flags": 18446744073709551615, "value": ""},
+    {"key": "c/", "flags": 0, "value": null},
+    {"key": "d", "value": "dHJ1ZQ=="}
+  ]`);
+  assert.deepEqual(
+    entries.map(({ key, value, hasFlags = false }) => `${key}=${value} ${hasFlags}`),
+    ["a=true false", "b/= true", "c/= false", "d=dHJ1ZQ== false"],
+  );
 });
 
 test("an encoding error has a line", () => {

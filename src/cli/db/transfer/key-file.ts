@@ -1,6 +1,7 @@
-// The file formats of `export` and `import`: JSON Lines with one key per line, and the output of `etcdctl get -w json`.
+// The file formats of `export` and `import`: JSON records with one key each, and the output of `etcdctl get -w json`
+// and `consul kv export`.
 import { isUtf8 } from "node:buffer";
-import { JsonError, parseJsonInput, printable } from "../../../base/index.ts";
+import { JsonError, printable, splitJsonRecords } from "../../../base/index.ts";
 import type { KeyValue } from "../../../client/index.ts";
 import { InputError } from "../../../platform/input/index.ts";
 import { quote } from "../quoted-text.ts";
@@ -15,6 +16,8 @@ export interface Entry {
   readonly hasLease: boolean;
   /** True if no key in its etcdctl response has a value. Empty values and --keys-only produce the same output. */
   readonly mayBeKeyOnly?: boolean;
+  /** True if Consul stored non-zero flags with the key. They cannot be imported. */
+  readonly hasFlags?: boolean;
   /** Counts from 1. */
   readonly line: number;
 }
@@ -24,10 +27,12 @@ type JsonObject = Readonly<Record<string, unknown>>;
 const RECORD_FIELDS = ["key", "value", "key_base64", "value_base64", "lease"];
 const RESPONSE_FIELDS = ["header", "kvs", "more", "count"];
 const KV_FIELDS = ["key", "value", "lease", "create_revision", "mod_revision", "version"];
-/** Matches the start of an etcdctl response that a tool such as jq has spread over several lines. */
-const INDENTED_RESPONSE = /^\s*\{[ \t]*\n\s*"(header|kvs|more|count)"/;
+const CONSUL_FIELDS = ["key", "flags", "value", "namespace", "partition"];
+/** Fields of an item of etcd's "kvs", or of a response of Consul's HTTP API. */
+const FOREIGN_FIELDS = ["create_revision", "mod_revision", "version", "Flags"];
 /** Cannot match inside a JSON string, where every quote follows a backslash. */
 const FIELD_NAME = /[{,]\s*"\w+"\s*:/g;
+const CONSUL_ERROR_PREFIX = '"flags" marks a Consul record with a base64 value: ';
 const SHOWN_BYTES_MAX = 100;
 
 /** Formats a key as one line of JSON, including the line feed. The line is safe to print on a terminal. */
@@ -68,45 +73,61 @@ function formatField(name: string, bytes: Uint8Array): string {
 }
 
 function* entriesIn(text: string): Generator<Entry> {
-  const documents = INDENTED_RESPONSE.test(text) ? [{ json: text, line: 1 }] : nonBlankLines(text);
-  for (const { json, line } of documents) {
-    const object = atLine(line, () => objectOf(parseJsonInput(json)));
-    if ("header" in object || "kvs" in object) yield* responseEntries(object, json, line);
-    else yield atLine(line, () => recordEntry(object, json, line));
+  try {
+    for (const { json, line } of splitJsonRecords(text)) {
+      const object = atLine(line, () => objectOf(JSON.parse(json)));
+      if ("header" in object || "kvs" in object) yield* responseEntries(object, json, line);
+      else if ("flags" in object) yield atLine(line, () => consulEntry(object, json, line), CONSUL_ERROR_PREFIX);
+      else yield atLine(line, () => recordEntry(object, json, line));
+    }
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    const expected = "expected the output of keelson export, etcdctl get -w json or consul kv export";
+    throw new InputError(`${error.reason}; ${expected}`, { line: error.line });
   }
 }
 
-function* nonBlankLines(text: string): Generator<{ readonly json: string; readonly line: number }> {
-  for (let start = 0, line = 1; start < text.length; line++) {
-    const lineFeed = text.indexOf("\n", start);
-    const end = lineFeed < 0 ? text.length : lineFeed;
-    // Concatenated files may each begin with a byte order mark.
-    const json = text.slice(start, end).replace(/^\ufeff/, "");
-    if (json.trim() !== "") yield { json, line };
-    start = end + 1;
-  }
-}
-
-/** Adds the line to the errors of `parse`, and `prefix` to its validation errors. */
+/** Adds the line and `prefix` to the validation errors of `parse`. */
 function atLine<T>(line: number, parse: () => T, prefix = ""): T {
   try {
     return parse();
   } catch (error) {
-    if (error instanceof InputError) throw new InputError(prefix + error.message, { line });
-    if (!(error instanceof JsonError)) throw error;
-    const expected = "expected one JSON object per line, or the output of etcdctl get -w json";
-    throw new InputError(`${error.reason}; ${expected}`, { line: line + error.line - 1 });
+    throw error instanceof InputError ? new InputError(prefix + error.message, { line }) : error;
   }
 }
 
 function recordEntry(record: JsonObject, json: string, line: number): Entry {
+  checkForeignFields(record);
   checkFields(record, RECORD_FIELDS);
   const key = nonEmptyKey(recordBytes(record, "key"));
   const entry = { key, value: recordBytes(record, "value"), hasLease: hasLease(record), line };
-  // JSON.parse silently keeps the last of two fields with the same name.
+  checkRepeatedFields(record, json);
+  return entry;
+}
+
+/** Consul exports the key as text, and the value as base64. */
+function consulEntry(record: JsonObject, json: string, line: number): Entry {
+  checkFields(record, CONSUL_FIELDS);
+  if (!Number.isInteger(record["flags"])) throw new InputError('"flags" must be an integer');
+  const key = nonEmptyKey(recordBytes(record, "key"));
+  const value = record["value"] === null ? Buffer.alloc(0) : base64Field(record, "value");
+  checkRepeatedFields(record, json);
+  return { key, value, hasLease: false, hasFlags: record["flags"] !== 0, line };
+}
+
+/** After a plain "unknown field" error, the user would remove the field, and import base64 as text. */
+function checkForeignFields(record: JsonObject): void {
+  const name = FOREIGN_FIELDS.find((field) => field in record);
+  if (name === undefined) return;
+  throw new InputError(
+    `unknown field "${name}"; a record from etcd or Consul contains base64, so import the whole output of etcdctl get -w json or consul kv export, or put the encoded data in "key_base64" and "value_base64"`,
+  );
+}
+
+/** JSON.parse silently keeps the last of two fields with the same name. */
+function checkRepeatedFields(record: JsonObject, json: string): void {
   const names = json.match(FIELD_NAME) ?? [];
   if (names.length > Object.keys(record).length) throw new InputError("a field appears twice; remove one");
-  return entry;
 }
 
 function recordBytes(record: JsonObject, name: "key" | "value"): Buffer {
