@@ -11,6 +11,7 @@ export { KeyValue } from "../kv/key-value.ts";
 export { Txn } from "../kv/txn.ts";
 export { requireNode } from "../node-version.ts";
 export { useClock } from "../real-time.ts";
+export { list } from "../recipes/read-prefix.ts";
 export { retryThroughOutages } from "../recipes/retry.ts";
 export { firstInQueue } from "../recipes/wait-queue.ts";
 export { SnapshotFile } from "../snapshot-file.ts";

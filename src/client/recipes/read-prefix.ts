@@ -2,8 +2,9 @@
 // would block the event loop.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Cancellable } from "../connection/connection.ts";
-import { type Bytes, type KeyValue, keyRange } from "../kv/key-value.ts";
+import type { Bytes, KeyValue } from "../kv/key-value.ts";
 import type { GetResult } from "../kv/results.ts";
+import { PageRanges } from "./page-ranges.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 
 /**
@@ -14,11 +15,18 @@ const PAGE_BYTES = 4 * 1024 * 1024;
 
 type Reader = Pick<RecipeClient, "connection" | "get">;
 
+interface ListOptions extends Cancellable {
+  /** The revision to read. The default, 0, is the current revision. */
+  readonly revision?: number;
+  /** Sends more requests for smaller ranges, which makes a large read from etcd much faster. See page-ranges.ts. */
+  readonly narrowRanges?: boolean;
+}
+
 /** See `Client.list`. */
 export async function* list(
   client: Reader,
   prefix: Bytes,
-  options: Cancellable,
+  options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
   for await (const { kvs } of pagesOf(client, prefix, options)) yield* kvs;
 }
@@ -49,26 +57,33 @@ export async function readPrefix(
 }
 
 /**
- * Yields the keys under `prefix` in pages, all at the revision of the first page. Throws RpcError "out-of-range" if
- * that revision is compacted, or the cluster is restored from a backup.
+ * Yields the keys under `prefix` in pages, all at one revision. Throws RpcError "out-of-range" if that revision is
+ * compacted or in the future, or if the cluster is restored from a backup.
  */
 async function* pagesOf(
   client: Reader,
   prefix: Bytes,
-  { signal }: Cancellable,
+  { signal, revision: requested = 0, narrowRanges = false }: ListOptions,
 ): AsyncGenerator<GetResult, void, undefined> {
-  const { key, rangeEnd } = keyRange(prefix, { prefix: true });
+  const ranges = new PageRanges(prefix, { narrow: narrowRanges });
   const { first: firstPageSize, pairsMax } = client.connection.pageSizes;
-  let page = await client.get(key, { rangeEnd, limit: firstPageSize, signal });
-  const { revision, clusterId } = page.header;
+  let limit = firstPageSize;
+  let page = await client.get(ranges.first.key, {
+    rangeEnd: ranges.first.rangeEnd,
+    limit,
+    revision: requested,
+    signal,
+  });
+  const { clusterId } = page.header;
+  const revision = requested === 0 ? page.header.revision : requested;
   yield page;
-  while (page.more) {
-    const last = page.kvs.at(-1);
-    if (last === undefined) return;
-    const largestPairBytes = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
-    const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largestPairBytes));
-    const nextKey = Buffer.concat([last.key, Uint8Array.of(0)]); // the smallest key after `last.key`
-    page = await client.get(nextKey, { rangeEnd, limit, revision, signal });
+  for (let range = ranges.next(page); range !== undefined; range = ranges.next(page)) {
+    if (page.kvs.length > 0) {
+      const largestPairBytes = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
+      limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largestPairBytes));
+    }
+    const { key, rangeEnd } = range;
+    page = await client.get(key, { rangeEnd, limit, revision, signal });
     if (page.header.clusterId !== clusterId)
       throw new RpcError(
         "out-of-range",

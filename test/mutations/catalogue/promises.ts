@@ -15,7 +15,7 @@ export const promiseBugs: readonly PlantedBug[] = [
     replace: "{ rangeEnd, limit, signal }",
   }),
   bug(741, "page-skips-next-key", "a page doesn't begin at the very next key", {
-    file: PAGES,
+    file: "src/client/recipes/page-ranges.ts",
     find: "Uint8Array.of(0)",
     replace: "Uint8Array.of(1)",
   }),
