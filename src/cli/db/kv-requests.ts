@@ -46,7 +46,8 @@ export interface DeleteFlags extends SelectionFlags {
   readonly prevKv?: boolean;
 }
 
-const REVISION = { from: 0, to: Number.MAX_SAFE_INTEGER };
+/** The allowed values of a flag that takes a revision. */
+export const REVISION = { from: 0, to: Number.MAX_SAFE_INTEGER };
 const ORDERS = { ASCEND: RangeRequest_SortOrder.ASCEND, DESCEND: RangeRequest_SortOrder.DESCEND };
 const TARGETS = {
   CREATE: RangeRequest_SortTarget.CREATE,

@@ -197,7 +197,9 @@ export function revisionIn(file: BoltFile): number {
 }
 
 /** Yields the finished and the scheduled compaction revision, if the file has them. */
-function* compactionsIn(file: BoltFile): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
+export function* compactionsIn(
+  file: BoltFile,
+): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
   for (const [name, value] of file.rows("meta")) {
     if (!COMPACTION_NAMES.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
     const { main } = revisionOf(value);

@@ -1,7 +1,7 @@
 // The restore of a backup, or of a stopped etcd member, into the data directory of an initial member of a new cluster.
 
 import { createHash, randomBytes } from "node:crypto";
-import { closeSync, existsSync, fstatSync, openSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
@@ -39,16 +39,12 @@ import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
 import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
-import { type BackupFile, hashOf, readAt } from "./backup-file.ts";
+import { type BackupFile, hashOf, openBackup, openFile, readAt } from "./backup-file.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { spaceCheckFor } from "./restore-space.ts";
 import { leaveNote, removeNote } from "./retire-etcd.ts";
 import { openEtcdSource } from "./stopped-member.ts";
 
-/** A backup ends with the SHA-256 of everything before it. */
-const HASH_BYTES = 32;
-/** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
-const PAGE_BYTES_MIN = 512;
 const FIRST_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** Marks the files of a restore that was killed, which the next one may delete. It holds the log's directory. */
 const UNFINISHED_FILE = "restoring";
@@ -70,9 +66,9 @@ export interface RestoreOptions {
   readonly progress?: (doneBytes: number, totalBytes: number) => void;
 }
 
-interface HashedBackup extends BackupFile {
-  /** SHA-256 over `totalBytes`. */
-  readonly hash: Buffer;
+interface RestoreSource extends BackupFile {
+  /** SHA-256 over `totalBytes`, if it has already been computed. */
+  readonly hash?: Buffer;
   /** Defined if the file is the store of this member. */
   readonly etcd?: EtcdMember;
 }
@@ -93,7 +89,10 @@ export async function restoreSnapshot(
       "a backup can only be restored into a new cluster: --initial-cluster-state must be new",
     );
   const isDirectory = existsSync(source) && statSync(source).isDirectory();
-  const backup = isDirectory ? openEtcdStore(source) : openBackup(source, options);
+  const { skipHashCheck = false } = options;
+  const backup = isDirectory
+    ? openEtcdStore(source)
+    : openBackup(source, { skipHashCheck, invalid: (reason) => cannotRestore(source, reason) });
   try {
     return await restore(backup, config, options);
   } catch (error) {
@@ -103,7 +102,7 @@ export async function restoreSnapshot(
   }
 }
 
-async function restore(backup: HashedBackup, config: ServerConfig, options: RestoreOptions): Promise<Restored> {
+async function restore(backup: RestoreSource, config: ServerConfig, options: RestoreOptions): Promise<Restored> {
   const layout = dataLayout(config);
   const mark = path.join(layout.member, UNFINISHED_FILE);
   const discard = (): void => {
@@ -160,7 +159,8 @@ async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Pr
 }
 
 /** Distinguishes the clusters of different backups. The same backup with another revision counts as a different one. */
-function originOf({ hash }: HashedBackup, { bumpRevision = 0 }: RestoreOptions): string {
+function originOf(backup: RestoreSource, { bumpRevision = 0 }: RestoreOptions): string {
+  const hash = backup.hash ?? hashOf(backup);
   if (bumpRevision === 0) return hash.toString("hex");
   return createHash("sha256").update(hash).update(`bump-revision ${bumpRevision}`).digest("hex");
 }
@@ -272,40 +272,9 @@ export function readOrigin(file: string): BackupOrigin | "unknown" | "damaged" {
  * Opens the store of a stopped etcd member. The stores of two members have different hashes, so members that were
  * restored from them refuse each other: even at one revision, their users or leases may differ.
  */
-function openEtcdStore(directory: string): HashedBackup {
+function openEtcdStore(directory: string): RestoreSource {
   const etcd = openEtcdSource(directory, (why) => cannotRestore(directory, why));
   return { ...etcd.backup, hash: hashOf(etcd.backup), etcd };
-}
-
-/** Opens a backup, and compares it with the hash at its end. Throws ServerConfigError. */
-function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): HashedBackup {
-  const descriptor = openFile(file);
-  try {
-    const { size } = fstatSync(descriptor);
-    const hasHash = size % PAGE_BYTES_MIN === HASH_BYTES;
-    const totalBytes = hasHash ? size - HASH_BYTES : size;
-    if (totalBytes === 0) throw cannotRestore(file, "it is empty");
-    const hash = hashOf({ descriptor, totalBytes });
-    if (!skipHashCheck) {
-      if (!hasHash && size % PAGE_BYTES_MIN === 0)
-        throw cannotRestore(file, "it has no checksum; add --skip-hash-check if it is a copy of etcd's member/snap/db");
-      const isRight = hasHash && hash.equals(readAt(descriptor, { at: totalBytes, length: HASH_BYTES }));
-      if (!isRight)
-        throw cannotRestore(file, "its checksum is wrong; the file was changed or truncated after it was written");
-    }
-    return { file, descriptor, totalBytes, hash };
-  } catch (error) {
-    closeSync(descriptor);
-    throw error;
-  }
-}
-
-function openFile(file: string): number {
-  try {
-    return openSync(file, "r");
-  } catch (error) {
-    throw new ServerConfigError(`cannot read ${file}: ${messageOf(error)}`);
-  }
 }
 
 /** The directory itself may be a mount point. */

@@ -13,8 +13,10 @@ Examples:
   keelson history greeting
   keelson history users/ --prefix
 
-Changes before the last compaction are not available, except for each key's
-latest value.`;
+Changes before the last compaction are not shown, even if they wrote a key's
+current value. To read the values from just before a change, pass the previous
+revision to get --rev or export --rev. For a deletion at revision 5310:
+  keelson export users/ --rev 5309`;
 
 export function historyCommand(): Command {
   return new DatabaseCommand("history")

@@ -7,14 +7,22 @@ interface DisplayStream {
   write(text: string): unknown;
 }
 
+interface Progress {
+  /** The label of the bar, if the transfer has several phases. Each phase counts its bytes from 0. */
+  readonly phase?: string;
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+}
+
 const REDRAW_MS = 100;
 const BAR_WIDTH = 30;
 const CLEAR_LINE = "\r\u001b[K";
 
 export class TransferDisplay {
   readonly #stream: DisplayStream;
-  readonly #startMs: number;
   readonly #now: () => number;
+  #startMs: number;
+  #phase: string | undefined;
   #drawnMs = Number.NEGATIVE_INFINITY;
 
   constructor(stream: DisplayStream, now: () => number = () => performance.now()) {
@@ -23,16 +31,21 @@ export class TransferDisplay {
     this.#startMs = now();
   }
 
-  show({ doneBytes, totalBytes }: { readonly doneBytes: number; readonly totalBytes: number }): void {
+  show({ phase, doneBytes, totalBytes }: Progress): void {
     const nowMs = this.#now();
+    if (phase !== this.#phase) {
+      this.#phase = phase;
+      this.#startMs = nowMs;
+    }
     if (this.#stream.isTTY !== true || nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
     const share = totalBytes === 0 ? 1 : doneBytes / totalBytes;
     const filled = Math.round(share * BAR_WIDTH);
     const bar = `${"#".repeat(filled)}${"-".repeat(BAR_WIDTH - filled)}`;
     const rate = doneBytes / Math.max(0.001, (nowMs - this.#startMs) / 1000);
+    const label = phase === undefined ? "" : `${phase} `;
     this.#stream.write(
-      `${CLEAR_LINE}[${bar}] ${Math.floor(share * 100)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}  ${formatBytes(Math.round(rate))}/s`,
+      `${CLEAR_LINE}${label}[${bar}] ${Math.floor(share * 100)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}  ${formatBytes(Math.round(rate))}/s`,
     );
   }
 

@@ -42,6 +42,19 @@ interface Meta {
   readonly transaction: bigint;
 }
 
+/** A row, with the offset of its value in the file. */
+export interface LocatedRow {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly valueOffset: number;
+}
+
+/** A page, with its offset in the file. */
+interface Page {
+  readonly bytes: Uint8Array;
+  readonly offset: number;
+}
+
 /** An open bbolt file. The constructor and all methods throw BoltError if the file is corrupt. */
 export class BoltFile {
   private readonly read: ReadFile;
@@ -54,55 +67,65 @@ export class BoltFile {
 
   /** The rows of a bucket in the order of their keys; none if there is no such bucket. */
   *rows(bucket: string): Generator<Row, void, undefined> {
+    for (const { key, value } of this.locatedRows(bucket)) yield [key, value];
+  }
+
+  /** Like `rows`, for a caller that reads values again later instead of keeping them in memory. */
+  *locatedRows(bucket: string): Generator<LocatedRow, void, undefined> {
     const name = bytesOf(bucket);
-    for (const { flags, key, value } of this.elements(this.page(this.meta.root), 0)) {
+    for (const { flags, key, value, valueOffset } of this.elements(this.page(this.meta.root), 0)) {
       if ((flags & IS_BUCKET) === 0 || compareBytes(key, name) !== 0) continue;
       const root = numberAt(value, 0);
       // Root page 0 marks an inline bucket, whose only leaf follows the bucket header in the value.
-      const page = root === 0 ? value.subarray(BUCKET_BYTES) : this.page(root);
-      for (const row of this.elements(page, 0)) yield [row.key, row.value];
+      const inline = { bytes: value.subarray(BUCKET_BYTES), offset: valueOffset + BUCKET_BYTES };
+      yield* this.elements(root === 0 ? inline : this.page(root), 0);
       return;
     }
   }
 
   /** Reads a page with its overflow pages. */
-  private page(number: number): Uint8Array {
+  private page(number: number): Page {
     const { pageBytes } = this.meta;
-    const first = this.read(number * pageBytes, pageBytes);
+    const offset = number * pageBytes;
+    const first = this.read(offset, pageBytes);
     if (first.length < pageBytes || numberAt(first, 0) !== number) throw new BoltError(`page ${number} is damaged`);
     const overflowPages = viewOf(first).getUint32(12, true);
-    return overflowPages === 0 ? first : this.read(number * pageBytes, (overflowPages + 1) * pageBytes);
+    return { bytes: overflowPages === 0 ? first : this.read(offset, (overflowPages + 1) * pageBytes), offset };
   }
 
   /** Yields the leaf elements of the subtree at `page`, in key order. */
-  private *elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
-    if (page.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
-    const fields = viewOf(page);
+  private *elements(page: Page, depth: number): Generator<Element, void, undefined> {
+    const { bytes } = page;
+    if (bytes.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
+    const fields = viewOf(bytes);
     const pageType = fields.getUint16(8, true);
     const count = fields.getUint16(10, true);
     if (pageType !== LEAF && pageType !== BRANCH) throw new BoltError(`a page of the tree is of type ${pageType}`);
     for (let index = 0; index < count; index++) {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
-      if (at + ELEMENT_BYTES > page.length) throw new BoltError("a page is cut short");
+      if (at + ELEMENT_BYTES > bytes.length) throw new BoltError("a page is cut short");
       if (pageType === LEAF) yield leafElement(page, at);
-      else yield* this.elements(this.page(numberAt(page, at + 8)), depth + 1);
+      else yield* this.elements(this.page(numberAt(bytes, at + 8)), depth + 1);
     }
   }
 }
 
-interface Element {
+interface Element extends LocatedRow {
   readonly flags: number;
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
 }
 
-function leafElement(page: Uint8Array, at: number): Element {
-  const fields = viewOf(page);
+function leafElement({ bytes, offset }: Page, at: number): Element {
+  const fields = viewOf(bytes);
   const keyAt = at + fields.getUint32(at + 4, true);
   const valueAt = keyAt + fields.getUint32(at + 8, true);
   const end = valueAt + fields.getUint32(at + 12, true);
-  if (end > page.length) throw new BoltError("a row is outside of its page");
-  return { flags: fields.getUint32(at, true), key: page.slice(keyAt, valueAt), value: page.slice(valueAt, end) };
+  if (end > bytes.length) throw new BoltError("a row is outside of its page");
+  return {
+    flags: fields.getUint32(at, true),
+    key: bytes.slice(keyAt, valueAt),
+    value: bytes.slice(valueAt, end),
+    valueOffset: offset + valueAt,
+  };
 }
 
 /** The intact meta page with the highest transaction id. */
@@ -112,7 +135,7 @@ function newestMeta(read: ReadFile): Meta {
   const offsets = first === undefined ? pageSizes() : [first.pageBytes];
   const metas = [first, ...offsets.map((offset) => metaAt(read, offset))].filter((meta) => meta !== undefined);
   const [newest] = metas.sort((a, b) => (a.transaction < b.transaction ? 1 : -1));
-  if (newest === undefined) throw new BoltError("it does not begin as one"); // that is, as a bbolt file
+  if (newest === undefined) throw new BoltError("it is not in etcd's snapshot format");
   return newest;
 }
 
