@@ -195,6 +195,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     assert.match(await a.machine.run("keelson snapshot restore /var/backups/keelson"), /: 2 keys, revision 3\n$/);
   });
 
+  // production.e2e.test.ts follows this section, with TLS and authentication.
+  alsoTested(["backup", "Recover deleted or overwritten keys"]);
+
   procedure(["backup", "Restore"], async (section, site) => {
     const hosts = await site.cluster();
     const [a, b, c] = hosts;

@@ -1,5 +1,5 @@
-// Follows docs/operate/production.md from top to bottom, and then checks that the cluster survives a lost disk and can
-// be restored.
+// Follows docs/operate/production.md from top to bottom, and then checks that deleted keys can be recovered, and that
+// the cluster survives a lost disk and can be restored.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
@@ -14,6 +14,7 @@ test("production.md works as written", { skip }, async () => {
   const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
   const admin = await site.host("d");
   await followPage(admin, hosts);
+  await recoverDeletedKeys(admin);
 
   const [a] = hosts;
   await loseDisk(a);
@@ -61,6 +62,24 @@ async function followPage(admin: Host, hosts: readonly Host[]): Promise<void> {
 
   assert.deepEqual([...sections.keys()], [...sectionsOf("production").keys()]);
   for (const section of sections.values()) section.assertFinished();
+}
+
+/** Follows the procedure in backup.md. One of the two deleted keys has been written again. */
+async function recoverDeletedKeys(admin: Host): Promise<void> {
+  const run = (text: string) => admin.paste({ language: "sh", text });
+  const original = '{"key":"config/host","value":"db1"}\n{"key":"config/port","value":"old"}\n';
+  await run(`echo '${original}' | keelson import - && keelson del config/ --prefix && keelson put config/port new`);
+
+  const section = new Section("backup", "Recover deleted or overwritten keys");
+  await admin.paste(section.next());
+  const deletion = Number(/(\d+) +delete/.exec(await admin.paste(section.next()))?.[1]);
+  for (const { text } of [section.next(), section.next()]) {
+    await run(text.replace("5309", `${deletion - 1}`));
+    assert.equal(await run("cat old.jsonl"), original);
+  }
+  await admin.paste(section.next());
+  section.assertFinished();
+  assert.equal(await run("keelson get config/ --prefix --print-value-only"), "db1\nnew\n");
 }
 
 async function setUpAlerts(admin: Host, section: Section): Promise<void> {
