@@ -23,6 +23,7 @@ export const OUTSIDE_GATE = [
   "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
   // Slow scenarios of the database and of the course's replica.
   "test/course/replica-in-virtual-time.sim.test.ts",
+  "test/cli/{large-recovery,without-quorum}.e2e.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
   "test/embedded/{full-volume,hosts,restore-time,unattended}.e2e.test.ts",
   "test/server/{cluster/{apart,slow-link},process/memory-limits}.e2e.test.ts",
