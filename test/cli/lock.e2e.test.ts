@@ -119,6 +119,17 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     });
   }
 
+  test("a lock that is lost after the grace period stops the processes that were spared", async () => {
+    const script = `trap "${server}" TERM; sleep 600 & echo ready; wait`;
+    const lock = start(job("after", script, "--grace-period=200ms", "--ttl=600"));
+    await lock.prints("ready");
+    lock.kill("SIGTERM");
+    await lock.prints("started");
+    await lock.prints("after the grace period", { on: "stderr" });
+    await client.delete("after/", { prefix: true });
+    assert.equal(await lock.ended(), 1);
+  });
+
   test("a flag that may be meant for the program causes a warning", async () => {
     const taken = await run(["lock", "flags", "echo", "ran", "--timeout", "5m"]);
     assert.match(taken.stderr, /warning: --timeout applies to keelson lock/);

@@ -26,7 +26,7 @@ interface JobOptions {
   readonly signal: AbortSignal;
   /** How long the program has to stop its own descendants. */
   readonly gracePeriodMs: number;
-  /** Ends the grace period early. */
+  /** Signals all of the job's processes without waiting for their parents or for the grace period. */
   readonly lockLost: AbortSignal;
 }
 
@@ -62,7 +62,8 @@ export async function runJob(program: readonly string[], options: JobOptions): P
  * A process is signalled when its parent has exited, so that a parent that handles SIGTERM can let its children finish.
  * That alone would never stop `trap cleanup TERM; server`, because a shell runs a trap only after its foreground
  * command has exited. So the original descendants are also signalled when the grace period expires. Newer processes
- * are not, because they may be the trap's cleanup commands.
+ * are not, because they may be the trap's cleanup commands. Losing the lock signals those too, but only in one round,
+ * so that a trap that runs as a result can still clean up.
  */
 async function* terminate(
   child: ChildProcess,
@@ -80,14 +81,13 @@ async function* terminate(
     let processes = await findProcesses(child, environment, []);
     const original = new Set(processes.map(identityOf));
     const deadlineMs = performance.now() + gracePeriodMs;
-    let isInGracePeriod = true;
+    let hasSignalledAll = false;
     while (processes.length > 0) {
       signalOnce(rootsOf(processes));
-      if (isInGracePeriod && (lockLost.aborted || gracePeriodMs === 0)) {
-        isInGracePeriod = false;
+      if (!hasSignalledAll && (lockLost.aborted || gracePeriodMs === 0)) {
+        hasSignalledAll = true;
         signalOnce(processes);
-      } else if (isInGracePeriod && performance.now() >= deadlineMs) {
-        isInGracePeriod = false;
+      } else if (performance.now() >= deadlineMs) {
         const overdue = processes.filter((entry) => original.has(identityOf(entry)) && isUnsignalled(entry));
         reportOverdue(overdue, gracePeriodMs);
         signalOnce(overdue);
