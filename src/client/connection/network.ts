@@ -18,6 +18,8 @@ import type { TlsConnector } from "../tls/tls-connector.ts";
 export type Dialer = (endpoint: Endpoint) => Duplex;
 
 export interface Network {
+  /** True if a connection attempt keeps the process alive even after `unref`, as DNS lookups and TCP handshakes do. */
+  readonly dialingDelaysExit?: boolean;
   /** Reloads TLS certificates from their files. It is called before each round of connection attempts. */
   refresh(): void;
   /** Resolves the endpoint's host to its addresses, which may belong to different members. */
@@ -34,6 +36,7 @@ export interface PendingConnection {
 /** Returns the real network, which uses DNS and TCP. `tls` is required if any endpoint is secure. */
 export function tcpNetwork(tls: TlsConnector | undefined): Network {
   return {
+    dialingDelaysExit: true,
     refresh: () => tls?.refresh(),
     addressesOf: ({ host }, signal) => RESOLVER.addressesOf(host, signal),
     connect: (endpoint, address) => {

@@ -29,6 +29,8 @@ export interface PickFirstOptions extends LivenessOptions, Background {
 const STAGGER_MS = 250;
 /** The minimum time between new connections to an address that has just failed. */
 const REDIAL_PAUSE_MS = 250;
+/** Background dialing pauses for REDIAL_PAUSE_MS at the end of each such period. See `#dialTimeLeftMs`. */
+const BACKGROUND_PERIOD_MS = 5000;
 const NO_STREAMS = "the server accepts no calls on a new connection";
 
 /** A request that `close` sends on a best-effort basis. Its response is ignored. */
@@ -126,7 +128,12 @@ export class PickFirst {
     const { signal } = this.#end;
     this.#isSearching = true;
     while (!this.#queue.isEmpty && !signal.aborted) {
-      const found = await this.#dial();
+      const leftMs = this.#dialTimeLeftMs();
+      if (leftMs <= 0) {
+        await this.#pause();
+        continue;
+      }
+      const found = await this.#dial(Math.min(leftMs, this.#options.dialTimeoutMs));
       if (found instanceof UnreachableError) {
         if (this.isConnected) await this.#shareConnections();
         else this.#queue.fail(found);
@@ -138,24 +145,39 @@ export class PickFirst {
   }
 
   /**
+   * Returns the time until dialing must pause. Node cannot exit during a connection attempt, so the overlapping
+   * background attempts of several clients would keep a process alive for as long as their retries last. All clients
+   * therefore pause at the same times, which they derive from the process's clock.
+   */
+  #dialTimeLeftMs(): number {
+    const { isBackground, network } = this.#options;
+    if (!isBackground || !network.dialingDelaysExit) return Number.POSITIVE_INFINITY;
+    return BACKGROUND_PERIOD_MS - REDIAL_PAUSE_MS - (performance.now() % BACKGROUND_PERIOD_MS);
+  }
+
+  /**
    * Lets queued calls use the free streams of the open connections, and pauses before the next dial. Called when one
    * more connection can't be opened: the server may limit connections as well as streams.
    *
    * Each stream that ends admits one queued call. If that call has given up, the stream stays free until it is offered
    * again here.
    */
-  async #shareConnections(): Promise<void> {
+  #shareConnections(): Promise<void> {
     this.#queue.admit(this.link?.channel.freeStreams ?? 0);
+    return this.#pause();
+  }
+
+  /** Sleeps for REDIAL_PAUSE_MS, or until the client is closed. */
+  async #pause(): Promise<void> {
     const { isBackground } = this.#options;
-    // Sleep until the pause is over or the client is closed.
     await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal], isBackground });
   }
 
-  async #dial(): Promise<MemberLink | UnreachableError> {
+  async #dial(timeoutMs: number): Promise<MemberLink | UnreachableError> {
     const endpoints = this.#endpoints;
     this.#options.network.refresh();
     const end = new LinkedAbort([this.#end.signal]);
-    const cancelTimer = startResponseTimer(this.#options.dialTimeoutMs, () => end.abort(), this.#options);
+    const cancelTimer = startResponseTimer(timeoutMs, () => end.abort(), this.#options);
     try {
       const link = await dial(endpoints, {
         ...this.#options,

@@ -58,3 +58,31 @@ for (const [stage, breakSocket] of Object.entries(OUTAGES)) {
     assert.match(output, /^retrying/);
   });
 }
+
+test("a process exits although the retries of several clients make overlapping TCP handshakes", async () => {
+  await using served = await serveMember();
+  const output = await run(`
+    import net from "node:net";
+    import { Duplex } from "node:stream";
+    const hour = 3_600_000;
+    const options = { endpoints: "${served.address}", dialTimeoutMs: 20_000, requestTimeoutMs: 20_000 };
+    const locks = await Promise.all(["a", "b"].map((name) => new Client(options).lock(name)));
+    const otherWork = setTimeout(() => {}, hour);
+    for (const lock of locks) {
+      const dialed = Promise.withResolvers();
+      // Like a socket whose SYN is dropped, this stream keeps the process alive until it is destroyed.
+      net.connect = () => {
+        dialed.resolve();
+        const handshake = setTimeout(() => {}, hour);
+        return new Duplex({ read() {}, write() {} }).once("close", () => clearTimeout(handshake));
+      };
+      const cancel = new AbortController();
+      const release = lock.release({ signal: cancel.signal });
+      cancel.abort();
+      await Promise.allSettled([release, dialed.promise]);
+      await new Promise((resolve) => setTimeout(resolve, 500)); // so that the clients never pause together
+    }
+    clearTimeout(otherWork);
+    console.log("retrying");`);
+  assert.match(output, /^retrying/);
+});
