@@ -6,6 +6,7 @@
 // The client then falls back to granting the lease separately and sending the put again.
 import { RpcError } from "../protocol/etcd/index.ts";
 import { checkValue, is, isOn, type OptionRules, orNone, rule, warnOnce } from "./arguments.ts";
+import { UnsentError } from "./connection/call-limiter.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
 import { IndeterminateError, isOutage } from "./errors.ts";
 import { put } from "./kv/index.ts";
@@ -143,10 +144,16 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
   { send, options }: Write<Result>,
 ): Promise<Result> {
   const { signal } = options;
-  const revokeAll = () => Promise.allSettled(leases.map(({ id }) => revokeLease(connection, id, {})));
+  const possiblyGranted = new Set(leases.map(({ id }) => id));
+  const revokeAll = () => Promise.allSettled([...possiblyGranted].map((id) => revokeLease(connection, id, {})));
+  const grant = ({ id, ttlSeconds }: KeyLease) =>
+    requestLease(connection, { id, ttlSeconds, ...options }).catch((error: unknown) => {
+      // Revocations skip the client's queue, so cancelling a burst must not cause one for every queued grant.
+      if (error instanceof UnsentError) possiblyGranted.delete(id);
+      throwAsNotWritten(error);
+    });
   try {
-    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, ...options }));
-    await Promise.all(grants).catch(throwAsNotWritten);
+    await Promise.all(leases.map(grant));
     // The grants have already waited in the client's queue. Waiting again would use up their TTL.
     const result = await send({ signal, skipsQueue: true });
     if (!hasWritten(result)) void revokeAll();

@@ -179,3 +179,14 @@ testOnStage("a claim of once that is cancelled in the queue needs no withdrawal"
   assertTime(await stage.timeOf(assert.rejects(call, { name: "TimeoutError" })), 500);
   assert.deepEqual([program.timesOf("Txn").length, program.timesOf("LeaseRevoke").length], [1, 0]);
 });
+
+testOnStage("a separate lease grant that is cancelled in the queue needs no revocation", async (stage) => {
+  const program = await limitedProgram(stage);
+  const { client } = program;
+  slowDown(stage);
+  stage.downgrade(4);
+  await client.put("k", "v", { ttlSeconds: 60 }); // the client learns that it must grant leases separately
+  const errors = burst(client);
+  await assert.rejects(client.put("k", "v", { ttlSeconds: 60, signal: AbortSignal.timeout(500) }), RpcError);
+  assert.deepEqual([await errors, program.timesOf("LeaseRevoke")], [[], []]);
+});
