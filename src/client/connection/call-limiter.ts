@@ -97,6 +97,7 @@ interface Waiter extends Linked<Waiter> {
   readonly resolve: (slot: CallSlot) => void;
   readonly reject: (error: unknown) => void;
   readonly stopListening: (() => void) | undefined;
+  isQueued: boolean;
 }
 
 interface LimitedConnection {
@@ -164,6 +165,7 @@ export class CallLimiter {
       resolve,
       reject,
       stopListening,
+      isQueued: true,
       previous: undefined,
       next: undefined,
     };
@@ -238,6 +240,8 @@ export class CallLimiter {
 
   /** Rejects a queued call that was cancelled or has timed out. */
   private fail(waiter: Waiter): void {
+    // Reading a lease's `lost` signal can abort it, so failing one call may fail others that `failExpired` visits next.
+    if (!waiter.isQueued) return;
     this.remove(waiter);
     waiter.reject(this.errorFor(waiter.call));
   }
@@ -250,6 +254,7 @@ export class CallLimiter {
   }
 
   private remove(waiter: Waiter): void {
+    waiter.isQueued = false;
     this.waiters.remove(waiter);
     waiter.stopListening?.();
     if (this.waiters.first === undefined) this.cancelCheck?.();

@@ -190,3 +190,18 @@ testOnStage("a separate lease grant that is cancelled in the queue needs no revo
   await assert.rejects(client.put("k", "v", { ttlSeconds: 60, signal: AbortSignal.timeout(500) }), RpcError);
   assert.deepEqual([await errors, program.timesOf("LeaseRevoke")], [[], []]);
 });
+
+testOnStage("no slot is lost if a timeout in the queue reveals that a lease has expired", async (stage) => {
+  const { client } = await limitedProgram(stage);
+  const { lost: signal } = await client.lease(900);
+  slowDown(stage);
+  const errors = burst(client, { length: LIMIT });
+  const calls = [10, 10, TIMEOUT_MS].map((timeoutMs) =>
+    client.connection.unary(KV.method.put, { key: Buffer.from("k") }, { kind: "write", timeoutMs, signal }),
+  );
+  stage.shiftWallClock(901_000); // the next read of the signal aborts it
+  await Promise.all([errors, ...calls.map((call) => assert.rejects(call, { code: "cancelled" }))]);
+  const peak = slowDown(stage);
+  await burst(client, { length: LIMIT });
+  assert.equal(peak(), LIMIT);
+});
