@@ -12,6 +12,7 @@ import type { Site } from "../site.ts";
 const SLOW_LINK_RATE = "2mbit";
 /** The slow backup reads 32 KiB at this interval. */
 const SLOW_READ_MS = 250;
+const PORT_SCAN_MS = 500;
 const TIMEOUT = "--command-timeout=120s";
 
 export interface Scene {
@@ -88,16 +89,34 @@ function countLogLines(pods: readonly Pod[], text: string): number {
 }
 
 /** Limits the traffic from its peers to a member. The loopback interface belongs to the test's network namespace. */
-function throttle({ pid, clientUrl }: Pod): Disposable {
-  // Peers also send over the connections that the member has opened, so its listening port is not enough.
-  const sockets = execFileSync("ss", ["-tanpH"], { encoding: "utf8" }).split("\n");
-  const ports = new Set(
-    sockets.filter((line) => line.includes(`pid=${pid},`)).map((line) => /:(\d+) /.exec(line)?.[1]),
-  );
-  ports.delete(new URL(clientUrl).port);
+function throttle(pod: Pod): Disposable {
   const tc = (command: string): void => void execFileSync("tc", command.split(" "));
   tc("qdisc add dev lo root handle 1: htb");
   tc(`class add dev lo parent 1: classid 1:1 htb rate ${SLOW_LINK_RATE}`);
-  for (const port of ports) tc(`filter add dev lo parent 1: protocol ip u32 match ip dport ${port} 0xffff flowid 1:1`);
-  return { [Symbol.dispose]: () => tc("qdisc del dev lo root") };
+  tc("qdisc add dev lo parent 1:1 bfifo limit 200kb");
+  const throttled = new Set<string>();
+  const addNewPorts = (): void => {
+    for (const port of peerPortsOf(pod)) {
+      if (throttled.has(port)) continue;
+      throttled.add(port);
+      tc(`filter add dev lo parent 1: protocol ip prio 1 u32 match ip dport ${port} 0xffff flowid 1:1`);
+    }
+  };
+  addNewPorts();
+  const timer = setInterval(addNewPorts, PORT_SCAN_MS);
+  return {
+    [Symbol.dispose]() {
+      clearInterval(timer);
+      tc("qdisc del dev lo root");
+    },
+  };
+}
+
+/** Includes the local ports of the member's outgoing connections, because peers also send over those. */
+function peerPortsOf({ pid, clientUrl }: Pod): readonly string[] {
+  const sockets = execFileSync("ss", ["-tanpH"], { encoding: "utf8" }).split("\n");
+  const ports = sockets
+    .filter((line) => line.includes(`pid=${pid},`))
+    .flatMap((line) => /:(\d+) /.exec(line)?.[1] ?? []);
+  return ports.filter((port) => port !== new URL(clientUrl).port);
 }
