@@ -355,8 +355,10 @@ export class ReplicatedMember implements Member {
   }
 
   compactionUrgency(growthBytes: number): CompactionUrgency {
-    if (threatensDisk({ growthBytes }, knownFreeBytes(this.engines))) return "disk-threatened";
-    return this.mutableReplica.isCompactionUrgent ? "urgent" : "background";
+    const freeBytes = knownFreeBytes(this.engines);
+    if (threatensDisk({ growthBytes }, freeBytes)) return "disk-threatened";
+    const isDiskShort = freeBytes < this.watchable.store.sizeBytes;
+    return isDiskShort || this.mutableReplica.isCompactionUrgent ? "urgent" : "background";
   }
 
   /** Calls `listener` after key writes proposed by this member are applied. Returns a function that unsubscribes. */

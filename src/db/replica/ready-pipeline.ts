@@ -23,6 +23,7 @@ import { entryBytes } from "../../raft/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import { isAuthEntry } from "./commands/command-codec.ts";
 
+/** The size of an append that writes only some of the waiting Readys. See store-backlog.ts. */
 const PARTIAL_APPEND_BYTES = 2 * 1024 * 1024;
 
 /** A Ready that has not been both persisted and applied yet. */
@@ -89,8 +90,8 @@ export class ReadyPipeline {
   /**
    * Returns the disk work that persists the waiting Readys, or undefined if an append is in flight or nothing has to be
    * written. Readys that need no write count as durable at once, and their held messages are added to `released`.
-   * `flush` forces a write even if only the commit index has changed. If `isTooLarge` for their bytes, only the
-   * first Readys are written.
+   * `flush` forces a write even if only the commit index has changed. If `isTooLarge` returns true for their total
+   * size, only the first Readys are written.
    */
   startAppend(
     released: Message[],

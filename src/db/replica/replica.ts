@@ -27,7 +27,6 @@ import { Background } from "./background.ts";
 import type { AlarmCommand, MemberCommand } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
-import type { Engines } from "./engines.ts";
 import { type ClockState, ClusterClock } from "./leases/cluster-clock.ts";
 import { Leases } from "./leases/leases.ts";
 import { Maintenance } from "./maintenance.ts";
@@ -44,7 +43,7 @@ import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
-import { exceedsBacklogLimit } from "./store-backlog.ts";
+import { StoreBacklog } from "./store-backlog.ts";
 import { withLimits, withTimePlaceholder } from "./writes/complete-command.ts";
 import { Writes } from "./writes/writes.ts";
 
@@ -62,7 +61,7 @@ export class Replica {
   readonly watchable: WatchableStore;
   private readonly state: AppliedState;
   private readonly wal: Wal;
-  private readonly engines: Engines;
+  private readonly backlog: StoreBacklog;
   private readonly node: RaftNode;
   private readonly context: ReplicaContext;
   private readonly writes: Writes;
@@ -113,7 +112,7 @@ export class Replica {
     this.watchable = watchable;
     this.state = state;
     this.wal = wal;
-    this.engines = engines;
+    this.backlog = new StoreBacklog(engines);
     this.node = node;
     this.now = now;
     this.lastNotified = { leader: undefined, term: node.term };
@@ -603,9 +602,10 @@ export class Replica {
     const { outbox } = this.context;
     const now = this.now;
     const isTooLarge = (appendBytes: number): boolean =>
-      !this.isFlushDue && exceedsBacklogLimit(this.storeBacklogBytes() + appendBytes, this.engines);
-    const isStoreBehind = isTooLarge(0);
-    if (isStoreBehind && this.watchable.store.unflushedCommits === 0) this.commitSoon();
+      !this.isFlushDue && this.backlog.exceedsLimit(this.storeBacklogBytes() + appendBytes);
+    const { flushedCommits, unflushedCommits } = this.watchable.store;
+    const isStoreBehind = !this.isFlushDue && this.backlog.holdsAppends(this.storeBacklogBytes(), flushedCommits, now);
+    if (isStoreBehind && unflushedCommits === 0) this.commitSoon();
     const mayAppend = !isStoreBehind && !this.background.holdsAppends(this.freeBytes);
     let append: Work | undefined;
     let hasAdvanced: boolean;
@@ -630,7 +630,7 @@ export class Replica {
 
   /**
    * The size of the entries that are in the log on disk, but not in the store on disk. Appends wait for this backlog,
-   * so unapplied entries count only while they are being applied. Otherwise they might be waiting for an append.
+   * so unapplied entries count only if the apply loop has yielded. Otherwise they might be waiting for an append.
    */
   private storeBacklogBytes(): number {
     const { node, appliedIndex, durableIndex } = this;

@@ -54,7 +54,7 @@ test("appends don't wait for it on a disk with room", () => {
 function largestBacklog(freeBytes: number): number {
   const cluster = started();
   const { replica } = followerOf(cluster);
-  Object.assign(replica["engines"], { freeBytes: () => freeBytes });
+  Object.assign(replica["backlog"]["engines"], { freeBytes: () => freeBytes });
   const { store } = replica.watchable;
   let backlog = 0;
   const hasCaughtUp = (): boolean => {

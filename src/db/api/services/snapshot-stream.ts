@@ -16,7 +16,7 @@ import { settledStore } from "./read-store.ts";
 const BLOB_BYTES = 32_768;
 /**
  * A client that takes less than `drainMsMax` to read gets this many blobs at once. HTTP/2 sends that much per event
- * loop iteration. On a busy member and at a lower rate, the writes could fill the disk before the backup is complete.
+ * loop iteration. With smaller bursts, writes on a busy member could fill the disk before the backup is complete.
  */
 const BURST = { blobs: 8, drainMsMax: 250 };
 
