@@ -79,6 +79,18 @@ const withoutJsonSchema: Plugin = {
   },
 };
 
+/** zod imports its utilities through a re-exported namespace, from which esbuild cannot remove unused functions. */
+const withoutUnusedZodUtilities: Plugin = {
+  name: "without-unused-zod-utilities",
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]zod[\\/]v4[\\/]classic[\\/]schemas\.js$/ }, ({ path: file }) => ({
+      contents: readFileSync(file, "utf8")
+        .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
+        .replaceAll("core.util.", "util."),
+    }));
+  },
+};
+
 /** The playground runs scenarios, and the systems `full` and `join` have none. So it never explains their rules. */
 const withoutOtherRules: Plugin = {
   name: "without-other-rules",
@@ -128,7 +140,9 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
       const plugins =
-        file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutBackups, withoutUnusedReexports] : [];
+        file === PLAYGROUND_WORKER
+          ? [plantedBugs, withoutJsonSchema, withoutUnusedZodUtilities, withoutBackups, withoutUnusedReexports]
+          : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],
