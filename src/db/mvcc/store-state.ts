@@ -113,7 +113,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       if (isTooLarge()) return undefined;
       if (budget.spend(1)) yield;
     }
-    for (const row of view.range("key", {})) {
+    for (const row of view.range("key", { isTransient: true })) {
       const [rowKey, record] = row;
       const at = revisionOf(rowKey);
       if (at.main > committed) {

@@ -98,7 +98,7 @@ export class SqliteReader implements EngineReader {
   }
 
   /** The rows of a chunk share their memory. */
-  *range(table: Table, { from = EMPTY, to = ABOVE_ALL_KEYS }: Bounds): Generator<Row, void, undefined> {
+  *range(table: Table, { from = EMPTY, to = ABOVE_ALL_KEYS, isTransient }: Bounds): Generator<Row, void, undefined> {
     let start = from.length === 0 ? LOWEST_KEY : from; // node:sqlite may bind an empty array as NULL
     for (let limit = FIRST_CHUNK_ROWS; ; limit = CHUNK_ROWS) {
       const rows = this.split(this.query<JoinedRows>(QUERIES[table].chunk, start, to, limit));
@@ -109,7 +109,10 @@ export class SqliteReader implements EngineReader {
         }
         const [key] = row;
         const value = this.get(table, key);
-        if (value !== undefined) yield [key, value]; // a pending commit may have deleted the row meanwhile
+        if (value === undefined) continue; // a pending commit has deleted the row meanwhile
+        yield [key, value];
+        // The garbage collector would let tens of megabytes accumulate, which the process never returns.
+        if (isTransient && value !== EMPTY && value.buffer instanceof ArrayBuffer) value.buffer.transfer(0);
       }
       const lastKey = rows[limit - 1]?.[0];
       if (lastKey === undefined) return;

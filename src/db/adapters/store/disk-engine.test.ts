@@ -111,6 +111,15 @@ for (const newFormat of [SQLITE, LMDB])
       assert.throws(() => rowsOf(view), /this view of the store is closed/);
     });
 
+    test("a transient range returns whole values, and leaves pending and stored rows intact", async () => {
+      const engine = openEngine();
+      engine.commit([put(1, "a".repeat(20_000)), put(2, "b"), put(4, "d".repeat(20_000))]);
+      await engine.flushed();
+      engine.commit([put(3, "c".repeat(20_000))]);
+      const lengths = () => Array.from(engine.range("key", { isTransient: true }), ([, value]) => value.length);
+      for (let pass = 0; pass < 2; pass++) assert.deepEqual(lengths(), [20_000, 1, 20_000, 20_000]);
+    });
+
     test("a view lasts as long as it is being read", async () => {
       const msMax = 100;
       const engine = openEngine(undefined, msMax);

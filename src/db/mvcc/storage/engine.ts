@@ -14,6 +14,8 @@ export type Row = readonly [key: Uint8Array, value: Uint8Array];
 export interface Bounds {
   readonly from?: Uint8Array;
   readonly to?: Uint8Array;
+  /** Promises that no value is used after the next row was requested, so the engine may free it immediately. */
+  readonly isTransient?: boolean;
 }
 
 /**
