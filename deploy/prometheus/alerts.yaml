@@ -98,8 +98,9 @@ groups:
       # Equal volumes fill up at the same time. A large disk is exempt while a full store and its log would fit.
       - alert: KeelsonDiskAlmostFull
         expr: >-
-          keelson_disk_free_bytes{job=~".*keelson.*"} < 0.2 * keelson_disk_total_bytes
-          unless keelson_disk_free_bytes > 2 * (etcd_server_quota_backend_bytes > 0) + 256 * 1024 * 1024
+          keelson_disk_free_bytes{job=~".*keelson.*"} < 0.2 * keelson_disk_total_bytes{job=~".*keelson.*"}
+          unless keelson_disk_free_bytes{job=~".*keelson.*"}
+          > 2 * (etcd_server_quota_backend_bytes{job=~".*keelson.*"} > 0) + 256 * 1024 * 1024
         for: 2m
         labels: { severity: warning }
         annotations:
