@@ -93,7 +93,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   quotaBytes: 2 * 1024 * 1024 * 1024,
   memoryBytesMax: 0,
   logBytesMax: 128 * 1024 * 1024,
-  singleMemberLogBytesMax: 8 * 1024 * 1024,
+  singleMemberLogBytesMax: 16 * 1024 * 1024,
   unflushedBytesMax: 128 * 1024 * 1024,
   snapshotCount: 10_000,
   keepEntries: 5000,
