@@ -17,7 +17,7 @@ const SCRIPT = `
   fallocate -l $(($(df -B1 --output=avail volume | tail -n 1) - 20000000)) volume/filler
   sync -f volume
   "$0" snapshot save volume/backup.db --endpoints "$1"
-  "$0" snapshot revision volume/backup.db`;
+  "$0" export 00 --snapshot volume/backup.db`;
 
 test("a backup that fits only when it is compressed is saved", {
   skip: withoutVolumes || skipWithout("mkfs.btrfs"),
