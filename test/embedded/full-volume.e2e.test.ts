@@ -25,7 +25,7 @@ async function writeBatch() {
 while (missing.size * valueBytes < 20e6) await writeBatch();
 await filling.maintenance.snapshot().next();
 await assert.rejects(async () => { for (;;) await writeBatch() }, /database space exceeded/);
-assert.ok(fs.statSync(fs.globSync(dir + "/member/store/*/*-wal")[0]).size > 10e6);
+assert.ok(fs.statSync(fs.globSync(dir + "/member/store/*/*-wal")[0]).size < 10e6, "the backup was aborted");
 process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
 await filling.stop();
 
