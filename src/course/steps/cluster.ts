@@ -55,6 +55,8 @@ export class Cluster {
   timeoutMs = 10_000;
   /** The key that polling reads. Without one it sends puts: the course never reads a key that it hasn't put. */
   pollKey: string | undefined;
+  /** Describes an assumption of the step that no longer holds, if any. A wrong result then counts as not staged. */
+  brokenAssumption: (() => string | undefined) | undefined;
   readonly #parts: ClusterParts;
   #reachedTest = false;
   #polls = 0;

@@ -25,6 +25,11 @@ const LAST_WITHOUT_LOG = "store";
 
 const GUESS = "That is a guess, because the names and fields of the messages leave their meaning open.";
 
+const NO_REPLIES_ADVICE =
+  "Your replicas already start elections. Log every incoming message, to check that a vote request reaches its " +
+  "handler, and that the handler sends a reply. In the course's protocol, each datagram is one complete message, " +
+  "and need not end with a newline.";
+
 const EVENTS_PER_TURN = 2000;
 
 /** Returns the attempt with what its trace adds. The trace must begin with its run event. */
@@ -47,6 +52,8 @@ function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
     const otherAdvice = adviceAfterBreach(step, attempt, { breach, evidence });
     return { ...failedBy(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
   }
+  if (attempt.outcome === "stuck" && evidence.noReplies !== undefined)
+    return { ...attempt, proof: evidence.noReplies.text, otherAdvice: NO_REPLIES_ADVICE };
   const facts = concernsRule(attempt) ? refutation(step, attempt, evidence) : undefined;
   if (facts === undefined) return attempt;
   const suspects = facts.fitting
@@ -99,7 +106,8 @@ function isTestedBy({ name }: Step, kind: MistakeKind): boolean {
   return mistakeOf(kind).step?.split(" ").includes(name) ?? false;
 }
 
-function needsLog({ name }: Step): boolean {
+/** Whether the step expects the replicas to replicate a log. */
+export function needsLog({ name }: Step): boolean {
   const placeOf = (wanted: string) => STEPS.findIndex((step) => step.name === wanted);
   return placeOf(name) > placeOf(LAST_WITHOUT_LOG);
 }

@@ -7,13 +7,13 @@ import { type CourseAddress, NO_LEADER } from "../protocol.ts";
 import type { ReceivedDatagram } from "../runner/world/effects.ts";
 import { Fleet, type Sending } from "../runner/world/fleet.ts";
 import type { HostedWorld, WorldObservers } from "../runner/world/hosted-world.ts";
-import { CourseNetwork } from "../runner/world/network.ts";
+import { CourseNetwork, RELIABLE_NETWORK } from "../runner/world/network.ts";
 import { Counts } from "../runner/world/statistics.ts";
 import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
 import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "./attempt.ts";
 import { Cluster } from "./cluster.ts";
 import { protocolOf } from "./protocols.ts";
-import { reviewing } from "./review.ts";
+import { needsLog, reviewing } from "./review.ts";
 import { adviceAfter, type Step, withholdsAdvice } from "./step.ts";
 import { StepClient } from "./step-client.ts";
 import { STALLED_SHARE_MAX, StepClock, TICK_MS } from "./step-clock.ts";
@@ -26,7 +26,9 @@ const DATAGRAMS_MAX = 200_000;
 /** A new leader may well repeat the last answers of its predecessor, but not this many. */
 const DUPLICATES_NOTED = 200;
 
-const RELIABLE = { drops: 0, faults: { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 } };
+const HIDDEN_VALUES =
+  "The tester follows a put by its value, but found no value in the messages between replicas. If your log entries " +
+  "are binary or compressed, send them as plain JSON while you run the steps.";
 
 /** The options of a StepWorld. */
 export interface StepWorldOptions extends WorldObservers {
@@ -71,7 +73,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const random = new Prng(`${seed}/step`);
     let lastNumber = 0;
     const link = { fleet, counts, numbers: { next: () => ++lastNumber }, observeMessage };
-    const network = new CourseNetwork({ ...link, config: RELIABLE, seed, observe });
+    const network = new CourseNetwork({ ...link, config: RELIABLE_NETWORK, seed, observe });
     const client = new StepClient(link, { random, now: () => clock.now, protocol });
     this.#observe = observe ?? (() => {});
     this.#network = network;
@@ -132,16 +134,19 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   /** The record of the attempt as its script saw it. It must have finished. */
   attempt(): Attempt {
     assert(this.#end !== undefined, "the attempt has finished");
-    const { reachedTest, staged, notes } = this.#cluster;
+    const { reachedTest, staged } = this.#cluster;
+    const notes = [...this.#cluster.notes];
     const { duplicates } = this.counts;
     const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
-    const isNoted = this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED;
+    if (this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED) notes.push(repeated);
+    if (this.#end.outcome === "not-staged" && this.#traffic.hidesValues && needsLog(this.#step))
+      notes.push(HIDDEN_VALUES);
     return {
       ...this.#end,
       ...(this.#hasInvalidMessage && { hasInvalidMessage: true }),
       reachedTest,
       staged,
-      notes: isNoted ? [...notes, repeated] : notes,
+      notes,
     };
   }
 
@@ -174,7 +179,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       this.#finish({ outcome: "passed" });
     } catch (error) {
       if (!(error instanceof AttemptEnded)) throw error;
-      this.#finish(this.#excuseStalls(error));
+      this.#finish(this.#outcomeOf(error));
     }
   }
 
@@ -207,12 +212,15 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   }
 
   #holdUntilHello({ from, to, now }: Sending): "held" {
-    const text = `was sent a message by ${from} before it had said hello; steps allow that, but the grader counts it as died`;
+    const text = `was sent a message by ${from} before it had said hello; steps allow that, but the grader treats it as a crash`;
     this.remark({ severity: "warning", code: "message-before-hello", replica: to, at: now, text });
     return "held";
   }
 
-  #excuseStalls({ outcome, message }: AttemptEnded): Pick<Attempt, "outcome" | "observed"> {
+  /** Changes the outcome to "not-staged" if something other than a bug in the replicas can explain it. */
+  #outcomeOf({ outcome, message }: AttemptEnded): Pick<Attempt, "outcome" | "observed"> {
+    const assumption = outcome === "wrong" ? this.#cluster.brokenAssumption?.() : undefined;
+    if (assumption !== undefined) return { outcome: "not-staged", observed: `${assumption} ${message}` };
     const { stalledMs, now } = this.#clock;
     const dependsOnTiming = outcome === "stuck" || outcome === "not-staged";
     if (dependsOnTiming && this.verdicts.list().some(({ code }) => code === "send-failed"))

@@ -22,6 +22,7 @@ export interface Activity {
 
 interface Sender extends Activity {
   campaignedAt: number;
+  readonly messagesByType: Map<string, number>;
   /** When it last addressed each peer, by `leader` and `type` of the message, since its last such round. */
   readonly addressed: Map<string, Map<CourseAddress, number>>;
 }
@@ -86,7 +87,9 @@ export class Traffic {
   /** Takes a message to other replicas. */
   hear(from: CourseAddress, { message, bytes }: { message: PeerDatagram; bytes: number }, now: number): void {
     const peers = this.#ids.filter((id) => id !== from && (message.dst === BROADCAST || message.dst === id));
-    this.#sender(from).messages += peers.length;
+    const sender = this.#sender(from);
+    sender.messages += peers.length;
+    sender.messagesByType.set(message.type, (sender.messagesByType.get(message.type) ?? 0) + peers.length);
     this.#findValues(from, { message, bytes, peers });
     if (this.#recorded?.from === from && peers.includes(this.#recorded.to))
       this.#recorded.texts.push(JSON.stringify(message));
@@ -103,6 +106,16 @@ export class Traffic {
   count(counter: "messages" | "campaigns" | "heartbeats"): (...ids: readonly CourseAddress[]) => number {
     const before = new Map(this.#ids.map((id) => [id, this.#sender(id)[counter]]));
     return (...ids) => ids.reduce((sum, id) => sum + this.#sender(id)[counter] - (before.get(id) ?? 0), 0);
+  }
+
+  /** Returns the number of messages of each type that these replicas have sent to their peers so far. */
+  messagesByType(ids: readonly CourseAddress[]): ReadonlyMap<string, number> {
+    const totals = new Map<string, number>();
+    for (const id of ids) {
+      for (const [type, messages] of this.#sender(id).messagesByType)
+        totals.set(type, (totals.get(type) ?? 0) + messages);
+    }
+    return totals;
   }
 
   /** The leader that a replica has named last, since `forgetNames`. */
@@ -124,6 +137,11 @@ export class Traffic {
     return this.#leaders.find(
       (id) => among.includes(id) && this.#sender(id).ledLast && (this.namedBy(id) ?? id) === id,
     );
+  }
+
+  /** Whether a step has looked for a put's value, but no message has ever shown one. */
+  get hidesValues(): boolean {
+    return this.#tracked.length > 0 && !this.showsValues;
   }
 
   /** Whether a message presents its sender as the leader. */
@@ -174,7 +192,8 @@ export class Traffic {
     for (const id of peers) recent.set(id, now);
     // Where all messages have one type, a follower's replies to three replicas would look like a round.
     const followsAnother = leader !== from && leader !== NO_LEADER;
-    const isComplete = recent.size >= (followsAnother ? this.#ids.length - 1 : ROUND_PEERS);
+    const peerCount = this.#ids.length - 1;
+    const isComplete = recent.size >= (followsAnother ? peerCount : Math.min(ROUND_PEERS, peerCount));
     if (isComplete) addressed.delete(kind);
     else addressed.set(kind, recent);
     return isComplete;
@@ -206,5 +225,13 @@ export class Traffic {
 
 function newSender(): Sender {
   const campaignedAt = Number.NEGATIVE_INFINITY;
-  return { messages: 0, campaigns: 0, heartbeats: 0, ledLast: false, campaignedAt, addressed: new Map() };
+  return {
+    messages: 0,
+    campaigns: 0,
+    heartbeats: 0,
+    ledLast: false,
+    campaignedAt,
+    messagesByType: new Map(),
+    addressed: new Map(),
+  };
 }

@@ -182,3 +182,26 @@ for (const [load, lateness] of Object.entries({
     assert.deepEqual(diagnosisOf(churning(lateness)).causes, []);
   });
 }
+
+for (const terms of [1, 3]) {
+  test(`candidates that stop after ${terms} split votes are not blamed for frequent elections`, () => {
+    const run = new Run();
+    run.ask(0.5, "put", { to: "0000", value: "v" });
+    for (let term = 1; term <= terms; term++)
+      run.elect(1 + term / 100, "0000", [], { term }).elect(1.004 + term / 100, "0001", [], { term });
+    const diagnosis = diagnosisOf(run.event({ type: "heal", at: 19 }), STALLED);
+    assert.deepEqual(kindsOf(diagnosis), ["no-election?"]);
+    assert.match(diagnosis.causes[0]?.text ?? "", /split the vote.*No replica asked for votes in the last 18\.0 s/s);
+    assert.doesNotMatch(diagnosis.causes[0]?.text ?? "", /every [\d.]+ ms/);
+  });
+}
+
+test("too few generated gets are attributed to a late first put, not to a later unanswered put", () => {
+  const run = led();
+  const answer = run.ask(5, "put", { to: "0000", value: "v" });
+  run.replicate(6.8, "0000", OTHERS, { value: "v" });
+  answer(6.9);
+  run.ask(30, "put", { to: "0000", value: "w" });
+  const { causes } = diagnosisOf(run.event({ type: "heal", at: 35 }), "gets generated");
+  assert.match(causes[0]?.text ?? "", /^The first put was acknowledged at 6\.900 s\. That was 1\.9 s after/);
+});

@@ -51,6 +51,10 @@ for (const isStaged of [true, false]) {
     assert.ok(told?.detail && told.toChange);
     assert.match(plainText(told.detail), /voted twice/);
     assert.match(plainText(told.toChange.text), /^Remember the vote/);
+    assert.deepEqual(
+      told.steps.map(({ name }) => name),
+      ["Vote", "Second vote"],
+    );
   });
 }
 
@@ -101,7 +105,9 @@ test("an answer without replication fails only the steps after store", () => {
   }
   const early = planted("paper", "answers-before-commit");
   assert.equal(runStep({ ...stepNamed("store"), run }, early, { seed: 1 }).verdict, "passed");
-  assert.match(failure({ ...stepNamed("survive"), run }, early).text, /^trace: .*before a majority had confirmed it/);
+  const { text, recording } = failure({ ...stepNamed("survive"), run }, early);
+  assert.match(text, /^trace: .*before a majority had confirmed it/);
+  assert.equal(story(recording)?.steps[0]?.name, "Too early");
 });
 
 test("a follower that refused an append and then confirmed the put isn't told to refuse appends", () => {

@@ -49,6 +49,12 @@ export interface NetworkParts<Packet> {
   readonly observeMessage: ((event: TraceEvent) => void) | undefined;
 }
 
+/** The settings of a network that injects no random faults. */
+export const RELIABLE_NETWORK = {
+  drops: 0,
+  faults: { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 },
+};
+
 /** Carries messages between replicas, or loses them. */
 export class CourseNetwork<Packet> {
   /** A step sets this to aim at single messages. */

@@ -293,13 +293,13 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
       this.remark({
         ...remark,
         severity: "warning",
-        text: `${event}; without --lenient it would count as died`,
+        text: `${event}; without --lenient this would count as a crash`,
       });
       return "held";
     }
     this.#countDeath(to);
     this.fleet.giveUp(to);
-    this.remark({ ...remark, severity: "failure", text: `${event}, so it counts as died` });
+    this.remark({ ...remark, severity: "failure", text: `${event}, which the grader treats as a crash` });
     this.#finishWithoutReplicas(now);
     return "lost";
   }

@@ -2,14 +2,15 @@
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck, wrong } from "../attempt.ts";
-import type { Cluster } from "../cluster.ts";
+import type { Cluster, Group } from "../cluster.ts";
 import { type TrackedPut, track } from "../staging/entries.ts";
-import { awaitLeader, confirmAccepted } from "../staging/leaders.ts";
+import { awaitLeader, confirmAccepted, watchLeader } from "../staging/leaders.ts";
 import { answerText } from "../staging/requests.ts";
 import { awaitHellos, startElected } from "../staging/start.ts";
 import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
+import { containsValue } from "../traffic.ts";
 
 /** A leader that is silent for this long sends no heartbeats while idle. */
 const IDLE_MS = 4000;
@@ -67,17 +68,20 @@ export const heartbeat: Step = {
     let { leader } = yield* startElected(cluster);
     cluster.describe("A leader was elected, and then no client sent a request.");
     cluster.beginTest();
-    for (let leaders = 0; leaders < LEADERS_MAX; leaders++) {
+    const tenures: string[] = [];
+    while (tenures.length < LEADERS_MAX) {
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.sleep(REACTION_MS / 2);
-      const heartbeats = cluster.traffic.count("heartbeats");
-      const hasNews = yield* cluster.until(() => heartbeats(leader) >= 2 || isDeposed(), { timeoutMs: IDLE_MS });
-      const silence = `The idle leader sent fewer than two heartbeats in ${durationText(IDLE_MS)}.`;
-      if (!hasNews) return yield* requireTimers(cluster, silence);
-      if (!isDeposed()) return;
+      const waiting = watchHeartbeats(cluster, leader);
+      yield* cluster.until(() => waiting().length === 0 || isDeposed(), { timeoutMs: IDLE_MS });
+      if (waiting().length === 0) return;
+      const shortfall = `${leader} sent fewer than two heartbeats to ${listText(waiting())}`;
+      if (!isDeposed())
+        return yield* requireTimers(cluster, `The idle leader ${shortfall} in ${durationText(IDLE_MS)}.`);
+      tenures.push(shortfall);
       leader = yield* awaitLeader(cluster);
     }
-    stuck(`${LEADERS_MAX} times in a row, another election came before the leader had sent two more heartbeats.`);
+    stuck(`${LEADERS_MAX} idle leaders in a row were interrupted by an election. Until then, ${tenures.join("; ")}.`);
   },
 };
 
@@ -158,9 +162,14 @@ export const stableLeader: Step = {
       const tenureMs = cluster.clock.stopwatch();
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.until(isDeposed, { timeoutMs, polling: [leader] });
-      if (!(yield* cluster.until(isDeposed, { timeoutMs }))) return;
-      if (!wasDisturbed()) tenures.push(`${leader} after ${durationText(tenureMs())}`);
-      leader = yield* awaitLeader(cluster);
+      yield* cluster.until(isDeposed, { timeoutMs });
+      const tenure = `${leader} after ${durationText(tenureMs())}`;
+      const isExcused = wasDisturbed();
+      // Idle replicas may not reveal a new leader, so ask them.
+      const current = yield* awaitLeader(cluster);
+      if (current === leader && !isDeposed()) return;
+      if (!isExcused) tenures.push(tenure);
+      leader = current;
     }
     stuck(`No message was lost, but each leader was replaced, or campaigned again: ${listText(tenures)}.`);
   },
@@ -258,11 +267,24 @@ export const minorityLoses: Step = {
   },
 };
 
-/** Returns a test of whether the leader has campaigned again, or another replica has led, since this call. */
-function watchLeader(cluster: Cluster, leader: CourseAddress): () => boolean {
-  const campaigns = cluster.traffic.count("campaigns");
-  const heartbeats = cluster.traffic.count("heartbeats");
-  return () => campaigns(leader) > 0 || heartbeats(...cluster.except(leader)) > 0;
+/**
+ * Returns a function that lists the followers to which `leader` has sent fewer than two heartbeats since this call.
+ * The leader may still be replicating the puts with which the step found it. The first message that carries such a
+ * put to a follower is not a heartbeat.
+ */
+function watchHeartbeats(cluster: Cluster, leader: CourseAddress): () => Group {
+  const values = cluster.client.requests.filter(({ type }) => type === "put").map(({ value }) => value);
+  const followers = cluster.except(leader).map((id) => ({ id, unsent: values, heartbeats: 0 }));
+  cluster.intercept(({ from, to, message }) => {
+    const follower = followers.find(({ id }) => id === to);
+    if (from !== leader || follower === undefined || !cluster.traffic.isFromLeader(from, message)) return "pass";
+    const text = JSON.stringify(message);
+    const unsent = follower.unsent.filter((value) => !containsValue(text, value));
+    if (unsent.length === follower.unsent.length) follower.heartbeats++;
+    follower.unsent = unsent;
+    return "pass";
+  });
+  return () => followers.filter(({ heartbeats }) => heartbeats < 2).map(({ id }) => id);
 }
 
 /** Holds the leader's next message to each follower, and loses all else to or from it. Returns those followers. */

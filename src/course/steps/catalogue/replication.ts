@@ -2,7 +2,7 @@
 import { listText } from "../../../lab/explain/index.ts";
 import { confirm, wrong } from "../attempt.ts";
 import { trackPut } from "../staging/entries.ts";
-import { findLeader } from "../staging/leaders.ts";
+import { assumeSameLeader, findLeader } from "../staging/leaders.ts";
 import { put, putSeveral, read, readAfterPut, requireAnswer } from "../staging/requests.ts";
 import { settle, startElected, startServing } from "../staging/start.ts";
 import { BATCH_MS } from "../staging/times.ts";
@@ -24,7 +24,8 @@ export const store: Step = {
     "`read-old-leader` for gets.",
   stricter: "The grader tolerates a few unanswered requests at the end of a run.",
   *run(cluster) {
-    yield* startElected(cluster);
+    const { leader } = yield* startElected(cluster);
+    assumeSameLeader(cluster, leader);
     cluster.describe("A leader was elected. A client began to put two keys, and to read them.");
     cluster.beginTest();
     const first = yield* put(cluster);
@@ -71,7 +72,9 @@ export const majoritySuffices: Step = {
   advice:
     "Commit an entry when two followers have confirmed it: with the leader, that makes three. Wait for no others.",
   *run(cluster) {
-    const victims = (yield* startServing(cluster)).followers.slice(0, 2);
+    const { leader, followers } = yield* startServing(cluster);
+    assumeSameLeader(cluster, leader);
+    const victims = followers.slice(0, 2);
     cluster.kill(...victims);
     cluster.describe(`The followers ${listText(victims)} were killed, which left the leader and two followers.`);
     cluster.beginTest();

@@ -152,3 +152,18 @@ test("a value survives formatting as a float with six significant digits", () =>
   const value = MAELSTROM_PROTOCOL.requestTexts(new Prng("1")).value();
   assert.equal(Number(value).toPrecision(6), value);
 });
+
+for (const encoding of ["base64", "base64url", "hex"] as const) {
+  test(`the value of a write is found in a command that is encoded as ${encoding}`, () => {
+    const encode = (text: string) => Buffer.from(text).toString(encoding);
+    const seen = (command: string) => {
+      const parsed = nodes().print("n0", "n1", { type: "append_entries", term: 1, command })?.parsed;
+      return parsed?.kind === "peer" && parsed.message["command"];
+    };
+    for (const text of [`${VALUE}`, `{"value":${VALUE}}\n`, `???>>> ${VALUE}`, `w ${VALUE}`]) {
+      assert.equal(seen(encode(text)), text);
+      assert.equal(seen(encode(`["${encode(text)}"]`)), `["${text}"]`);
+    }
+    for (const text of ["no value here", `\u0001${VALUE}`]) assert.equal(seen(encode(text)), encode(text));
+  });
+}

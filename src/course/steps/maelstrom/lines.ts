@@ -14,6 +14,7 @@ import {
   type RequestDatagram,
 } from "../../protocol.ts";
 import type { LineProtocol, ParsedLine } from "../../runner/processes/line-protocol.ts";
+import { decodeWords, textOfBytes } from "./encoded-text.ts";
 import { Leadership } from "./leadership.ts";
 import { type Answer, type Message, parseAnswer, parseLine, quoted } from "./message.ts";
 import { meaningOf } from "./peer-meaning.ts";
@@ -40,8 +41,6 @@ const REQUEST_NAMES = { get: "read", put: "write" } as const;
 
 /** Values in a message are looked for down to this depth. */
 const DEPTH_MAX = 16;
-/** A shorter list has no room for a value. */
-const TEXT_BYTES_MIN = 6;
 
 /** The lines of five nodes. Keys, values and MIDs must be integers in decimal. */
 export class MaelstromLines implements LineProtocol {
@@ -170,12 +169,21 @@ export class MaelstromLines implements LineProtocol {
   #withTextValues(object: JsonObject, depth = 0): JsonObject {
     const convert = (value: JsonValue, level: number): JsonValue => {
       if (typeof value === "number") return this.#writesByValue.has(String(value)) ? String(value) : value;
+      if (typeof value === "string") return this.#decodedIfWrite(value);
       if (typeof value !== "object" || value === null) return value;
       if (level >= DEPTH_MAX) return null;
       if (isObject(value)) return this.#withTextValues(value, level + 1);
       return textOfBytes(value) ?? value.map((part) => convert(part, level + 1));
     };
     return Object.fromEntries(Object.entries(object).map(([name, value = null]) => [name, convert(value, depth)]));
+  }
+
+  /** Returns the decoded text if it contains the value of a write. Any other text may only appear to be encoded. */
+  #decodedIfWrite(text: string): string {
+    const decoded = decodeWords(text);
+    if (decoded === text) return text;
+    const numbers = decoded.match(/\d+/g) ?? [];
+    return numbers.some((number) => this.#writesByValue.has(number)) ? decoded : text;
   }
 
   #shownSend(event: SendEvent): SendEvent {
@@ -198,13 +206,6 @@ function requestBody({
 }: Partial<Record<"type" | "MID" | "key" | "value", unknown>>): JsonObject {
   const fields = { msg_id: Number(MID), key: Number(key) };
   return type === "put" ? { type: "write", ...fields, value: Number(value) } : { type: "read", ...fields };
-}
-
-/** Nodes in Rust often keep a command as the bytes of its JSON, which travel as a list of numbers. */
-function textOfBytes(list: readonly JsonValue[]): string | undefined {
-  const isPrintable = (part: JsonValue) => typeof part === "number" && part >= 0x20 && part < 0x7f;
-  if (list.length < TEXT_BYTES_MIN || !list.every(isPrintable)) return undefined;
-  return list.map((part) => String.fromCharCode(Number(part))).join("");
 }
 
 function incorrect(reason: string): ParsedDatagram {

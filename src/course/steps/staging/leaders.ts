@@ -1,8 +1,9 @@
 // Elections from outside: waiting for a leader, and letting a chosen replica campaign before all others.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
-import type { CourseAddress } from "../../protocol.ts";
+import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
+import type { Request } from "../step-client.ts";
 import { REACTION_MS, TIMER_MS } from "./times.ts";
 
 /** Voters that refuse need not answer, so the wait for their answers has this limit. */
@@ -12,10 +13,13 @@ const VOTES_MS = 1000;
 const EAGER_MS = 2000;
 const PATIENT_POLL_MS = 300;
 
+const TYPES_SHOWN = 5;
+
 /** Waits until new messages of all of `among` name the same one of them, and returns that leader. */
 export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   const { traffic } = cluster;
   const messages = traffic.count("messages");
+  const typesBefore = traffic.messagesByType(among);
   traffic.forgetNames();
   const agreed = () => traffic.agreedLeader(among);
   const patiently = { polling: among, timeoutMs: cluster.timeoutMs - EAGER_MS, pollMs: PATIENT_POLL_MS };
@@ -26,11 +30,53 @@ export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): 
   const names = [
     ...Map.groupBy(among, (id) => (traffic.namedBy(id) ? `last named ${traffic.namedBy(id)}` : "named none")),
   ];
+  const types = describeTypes(typesBefore, traffic.messagesByType(among));
   return stuck(
     `The replicas did not agree on a leader within ${durationText(cluster.timeoutMs)}: ` +
       `${names.map(([name, ids]) => `${listText(ids)} ${name}`).join("; ")}. ` +
-      `They sent ${count(messages(...among), "message")} to other replicas in that time.`,
+      `They sent ${count(messages(...among), "message")} to other replicas in that time${types}.`,
   );
+}
+
+/** Lists the most frequent types among the messages that were sent between two counts, after a colon. */
+function describeTypes(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): string {
+  const types = [...after]
+    .map(([type, total]) => ({ type, sent: total - (before.get(type) ?? 0) }))
+    .filter(({ sent }) => sent > 0)
+    .toSorted((one, other) => other.sent - one.sent)
+    .map(({ type, sent }) => `${sent} of type \`${type}\``);
+  if (types.length === 0) return "";
+  return `: ${listText(types.length > TYPES_SHOWN ? [...types.slice(0, TYPES_SHOWN), "others"] : types)}`;
+}
+
+/** Returns a function that tells whether `leader` has campaigned again, or has been replaced, since this call. */
+export function watchLeader(cluster: Cluster, leader: CourseAddress): () => boolean {
+  const { traffic } = cluster;
+  const campaigns = traffic.count("campaigns");
+  const heartbeats = traffic.count("heartbeats");
+  // A successor that contacts too few followers sends no round of heartbeats, but those followers name it.
+  const isElected = (id: CourseAddress) =>
+    campaigns(id) > 0 &&
+    traffic.namedBy(id) === id &&
+    cluster.except(id).some((other) => traffic.namedBy(other) === id);
+  return () => campaigns(leader) > 0 || cluster.except(leader).some((id) => heartbeats(id) > 0 || isElected(id));
+}
+
+/**
+ * Declares that the rest of the step assumes a single leader. Before the step `survive`, a new leader need not have its
+ * predecessor's puts. So if a busy machine causes an election, a wrong get leads to a retry instead of a failure.
+ */
+export function assumeSameLeader(cluster: Cluster, leader: CourseAddress): void {
+  const { client } = cluster;
+  const isDeposed = watchLeader(cluster, leader);
+  const earlierRequests = client.requests.length;
+  // A successor can respond to a client before it sends its first heartbeat.
+  const isServedByAnother = ({ answer }: Request) =>
+    answer?.type === "ok" && answer.leader !== leader && answer.leader !== NO_LEADER;
+  cluster.brokenAssumption = () => {
+    if (!isDeposed() && !client.requests.slice(earlierRequests).some(isServedByAnother)) return undefined;
+    return `An election interrupted the leader ${leader}, and this step does not require data to survive an election.`;
+  };
 }
 
 /** The leader of a group that has just served a request. Its followers need not have named it lately. */

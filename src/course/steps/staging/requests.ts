@@ -4,6 +4,7 @@ import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { isOk, type Request } from "../step-client.ts";
+import { watchLeader } from "./leaders.ts";
 
 /**
  * A request without an answer is retried after this time, and one that was redirected or failed after the shorter one.
@@ -45,9 +46,8 @@ export function* readAfterPut(cluster: Cluster, puts: readonly { readonly key: s
  */
 export function* requireAnswer(cluster: Cluster, request: Request): Script {
   const { to: leader, type } = request;
-  const campaigns = cluster.traffic.count("campaigns");
-  const isReplaced = () =>
-    campaigns(leader) > 0 || (cluster.traffic.latestLeader(cluster.running) ?? leader) !== leader;
+  const isDeposed = watchLeader(cluster, leader);
+  const isReplaced = () => isDeposed() || (cluster.traffic.latestLeader(cluster.running) ?? leader) !== leader;
   yield* cluster.until(() => request.answer ?? isReplaced());
   if (request.answer !== undefined) return;
   confirm(!isReplaced(), `${leader} lost its leadership meanwhile.`);

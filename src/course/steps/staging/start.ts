@@ -15,7 +15,7 @@ export interface Roles {
 }
 
 /** Enough for five JVMs on a busy machine. */
-const HELLO_TIMEOUT_MS = 30_000;
+export const HELLO_TIMEOUT_MS = 30_000;
 
 /** The course's clients begin after this time, so a replica may expect no request before its first election. */
 const START_WAIT_MS = 5000;

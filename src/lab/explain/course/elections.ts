@@ -44,7 +44,8 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
       one.kind === "vote" &&
       one.isYes &&
       (one.term === undefined || one.term === one.request?.term) &&
-      one.fields.get("dst") === one.to,
+      // A broadcast does not show which candidate got the vote. Maelstrom's messages have no "dst", and no broadcasts.
+      (one.fields.get("dst") ?? one.to) === one.to,
   );
   for (const vote of votes) {
     const { from: voter, event } = vote;

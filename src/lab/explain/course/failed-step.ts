@@ -5,7 +5,8 @@ import type { Cause } from "./diagnosis.ts";
 import { causeOf, type Moment, STEPS_MAX } from "./finding.ts";
 import { crashes } from "./processes.ts";
 import { putMoment } from "./replication.ts";
-import { type WrongGet, wrongGetsOf } from "./wrong-gets.ts";
+import { failingGetOf, findingOfProof } from "./step-evidence.ts";
+import type { WrongGet } from "./wrong-gets.ts";
 
 /** One cause if the step failed, and otherwise none. */
 export function causesOfStep(recording: Recording): readonly Cause[] {
@@ -13,27 +14,27 @@ export function causesOfStep(recording: Recording): readonly Cause[] {
   if (failure === undefined) return [];
   const { rule, detail } = failure.violation;
   const wrong = failingGetOf(recording);
-  const recorded = [
-    ...annotations(recording, STEP_TOPICS.staged).map((staged) => ({ ...staged, name: "Staged" })),
-    { event: (wrong?.get.ok ?? failure).event, name: "Saw", text: detail, isBroken: true },
+  const proof = annotations(recording, STEP_TOPICS.proof)[0]?.text;
+  const finding = proof === undefined ? undefined : findingOfProof(recording, proof);
+  const saw = { event: (wrong?.get.ok ?? failure).event, name: "Saw", text: detail, isBroken: true };
+  const staged = annotations(recording, STEP_TOPICS.staged).map((moment) => ({ ...moment, name: "Staged" }));
+  // The viewer draws only the events that a moment refers to. The moments are listed by importance.
+  const moments = [
+    ...(finding?.steps ?? []),
+    // If only the trace showed the failure, the step's own observation merely repeats the proof.
+    finding !== undefined && detail === proof ? undefined : saw,
+    ...staged.toReversed(),
+    ...(wrong === undefined ? [] : missedPutMoments(recording, wrong)),
   ];
-  // The viewer draws only the operations that a moment refers to. These moments never displace the step's own.
-  const missedPut = wrong === undefined ? [] : missedPutMoments(recording, wrong);
-  const freeSlots = Math.max(0, STEPS_MAX - recorded.length);
   const cause = causeOf(recording, {
     kind: "failed-step",
     title: `The step ${rule} failed`,
-    proof: annotations(recording, STEP_TOPICS.proof)[0]?.text ?? detail,
-    steps: [...recorded, ...missedPut.slice(0, freeSlots)],
+    proof: proof ?? detail,
+    steps: moments.filter((moment) => moment !== undefined).slice(0, STEPS_MAX),
     stderr: crashes(recording)[0]?.stderr,
   });
   const text = annotations(recording, STEP_TOPICS.advice)[0]?.text;
   return [text === undefined ? cause : { ...cause, advice: { text }, text: `${cause.text}\nTo change: ${text}` }];
-}
-
-/** The wrong get that failed a step. Earlier ones belong to polls, whose values the step ignores. */
-export function failingGetOf(recording: Recording): WrongGet | undefined {
-  return wrongGetsOf(recording).find(({ get }) => get.ok.at === recording.violations[0]?.violation.at);
 }
 
 /** The acknowledgement of the put that a get missed, and a duplicate message after it, in one time range. */

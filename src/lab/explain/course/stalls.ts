@@ -4,13 +4,13 @@
 // and loses 116. Each rule claims only the requests within its reach, and the others are grouped by their
 // circumstances, so the winner comes first.
 import type { Recording } from "../recording/recording.ts";
-import { count, seconds } from "../text/words.ts";
+import { count, durationText, seconds } from "../text/words.ts";
 import { noStepDown } from "./elections.ts";
 import { type ClaimingFinding, distinct, type RankedFinding, type StallFinding, type Unanswered } from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
 import { oversizedMessages, silentReplica } from "./processes.ts";
 import { wrongRedirects } from "./redirects.ts";
-import { answered } from "./replication.ts";
+import { answered, putMoment } from "./replication.ts";
 import { leaderlessPeriods, needlessElections } from "./timers.ts";
 import { byCircumstance, unansweredOf } from "./unanswered.ts";
 
@@ -21,6 +21,9 @@ const MINOR_SHARE = 0.25;
 
 /** A shorter time without an acknowledged put is an ordinary change of leader. */
 const OUTAGE_MS = 2000;
+
+/** The clients of a config send several requests in this time. */
+const LATE_START_MS = 250;
 
 /** Whether a run failed because its requests were answered late or never. */
 export function lacksProgress(recording: Recording): boolean {
@@ -40,12 +43,15 @@ export function stallsOf(recording: Recording, leaderships: readonly LeadershipS
   ].filter((rule) => rule !== undefined);
   const ranked = rankStalls(recording, rules);
   if (lacksAnswers(recording) && ranked.length > 0) return ranked;
-  const slow = hasFailed(recording, /^gets generated/) ? slowPuts(recording) : [];
+  const lacksGets = hasFailed(recording, /^gets generated/);
+  const slow = lacksGets ? slowPuts(recording) : [];
   const delays = mostCostly(
     recording,
     rules.map((rule) => ({ ...rule, requests: slow.filter(rule.explains) })),
   );
   if (delays.length > 0) return delays;
+  const lateStart = lacksGets ? lateFirstPut(recording) : undefined;
+  if (lateStart !== undefined) return [lateStart];
   return (ranked.length > 0 ? ranked : rules).map((stall) => ({ ...stall, failedRequests: 0 }));
 }
 
@@ -98,6 +104,25 @@ function slowPuts(recording: Recording): readonly Unanswered[] {
     const [last] = request.attempts;
     return last && firstOkAt - last.at > OUTAGE_MS ? [{ request, last }] : [];
   });
+}
+
+/** Reports that the run's first put was acknowledged late, which leaves the clients without a key to read. */
+function lateFirstPut(recording: Recording): RankedFinding | undefined {
+  const [request] = recording.operations.all;
+  const [put] = answered(recording, "put").toSorted((one, other) => one.ok.at - other.ok.at);
+  if (request === undefined || put === undefined) return undefined;
+  const delayMs = put.ok.at - request.invoked.at;
+  if (delayMs < LATE_START_MS) return undefined;
+  return {
+    kind: "unknown",
+    title: `The first put was acknowledged at ${seconds(put.ok.at)}`,
+    proof: `That was ${durationText(delayMs)} after the first request. Until then, the clients had no key to read, so they could not generate gets.`,
+    steps: [
+      { event: request.event, name: "Start", text: "The clients began to send requests." },
+      { ...putMoment(put), isBroken: true },
+    ],
+    failedRequests: 0,
+  };
 }
 
 /** The whole time without an acknowledged put around the middle one of the requests, as a sentence. */

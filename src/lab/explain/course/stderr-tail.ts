@@ -24,7 +24,7 @@ export function stderrTail(
 }
 
 /** Returns the text of a cause, followed by the stderr lines of its crash. The caller escapes control characters. */
-export function textWithStderr({ text, stderr }: Pick<Cause, "text" | "stderr">): string {
+export function textWithStderr({ text, stderr }: { readonly text: string; readonly stderr?: Cause["stderr"] }): string {
   if (stderr === undefined) return text;
   return [text, "Last lines of stderr:", ...stderr.map((line) => `  ${line}`)].join("\n");
 }

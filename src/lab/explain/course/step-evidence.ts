@@ -6,14 +6,13 @@ import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { doubleVote, minorityLeader, noStepDown, twoLeaders } from "./elections.ts";
-import { failingGetOf } from "./failed-step.ts";
 import type { RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
 import { crashes } from "./processes.ts";
 import { answered, earlyAnswers, isUnconfirmed, markOf } from "./replication.ts";
-import { leaderlessPeriods } from "./timers.ts";
-import { explainWrongGet, type WrongGet } from "./wrong-gets.ts";
+import { leaderlessPeriods, unansweredVoteRequests } from "./timers.ts";
+import { explainWrongGet, type WrongGet, wrongGetsOf } from "./wrong-gets.ts";
 
 /** Facts of a trace, and the mistakes that they concern. */
 export interface Evidence {
@@ -39,6 +38,8 @@ export interface StepEvidence {
   readonly wrongGet: Evidence | undefined;
   /** A connected majority without a leader, up to the end. */
   readonly leaderless: Evidence | undefined;
+  /** Vote requests to which no replica ever replied. */
+  readonly noReplies: Evidence | undefined;
 }
 
 /** A shorter time without a leader may be one of many elections in a longer stall. */
@@ -65,13 +66,37 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
   const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
+  const unanswered = isPlain ? unansweredVoteRequests(recording) : undefined;
   return {
     crash: crashes(recording)[0],
     election: broken && { ...evidenceOf(broken), isCertain: isPlain },
     earlyAnswer,
     wrongGet: wrongGetEvidence(recording, leaderships, isPlain),
     leaderless: isPlain ? leaderlessEvidence(recording) : undefined,
+    noReplies: unanswered && evidenceOf(unanswered),
   };
+}
+
+/**
+ * Returns the finding that a step's recorded proof describes, unless the proof is about a wrong get. The wording of a
+ * proof depends on the protocol and on the release that recorded it, so the finding is identified by its first time.
+ */
+export function findingOfProof(recording: Recording, proof: string): RuleFinding | undefined {
+  const firstTimeIn = (text: string) => text.match(/\d+\.\d{3} s/)?.[0];
+  const findings = [
+    brokenElection(recording, leadershipsOf(recording)),
+    earlyAnswers(recording),
+    unansweredVoteRequests(recording),
+    ...leaderlessPeriods(recording),
+  ];
+  return findings.find(
+    (finding) => finding !== undefined && firstTimeIn(evidenceOf(finding).text) === firstTimeIn(proof),
+  );
+}
+
+/** Returns the wrong get that failed a step. Earlier wrong gets are polls, whose values the step ignores. */
+export function failingGetOf(recording: Recording): WrongGet | undefined {
+  return wrongGetsOf(recording).find(({ get }) => get.ok.at === recording.violations[0]?.violation.at);
 }
 
 function brokenElection(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {

@@ -15,6 +15,7 @@ import {
   leaderAt,
   possibleVoters,
 } from "./leadership.ts";
+import { isMistake } from "./mistakes.ts";
 import { answered, markOf } from "./replication.ts";
 
 /** A slow machine causes an election now and then; a mistake causes them all the time. */
@@ -152,14 +153,34 @@ function leaderless(recording: Recording, period: Period): RuleFinding {
   const campaigns = campaignsOf(recording).filter(
     (each) => each.term !== undefined && isWithin(period, each) && hasMajority(recording, each.from, each.at),
   );
-  if (campaigns.length > 1) return failedCampaigns(recording, campaigns, { title, proof });
+  if (campaigns.length > 1) {
+    const finding = failedCampaigns(recording, { campaigns, period }, { title, proof });
+    return withMissingRetry(recording, period, finding);
+  }
   const steps = [{ event: recording.eventAt(period.from), name: "No leader", text: `${title}.`, isBroken: true }];
-  const mayCampaign = (one: RecordedPeerMessage): boolean =>
-    one.kind === "other" || one.kind === "pre-vote" || (isVoteRequest(one) && one.term === undefined);
   if (recording.peers.some((one) => isWithin(period, one) && mayCampaign(one)))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
   const evidence = `They started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
   return { kind: "no-election", title, proof, steps, evidence, candidates: ["blocking-receive"] };
+}
+
+/** Whether a message may belong to an election, although it is not a vote request with a term. */
+function mayCampaign(message: RecordedPeerMessage): boolean {
+  const { kind, term } = message;
+  return kind === "other" || kind === "pre-vote" || (isVoteRequest(message) && term === undefined);
+}
+
+/** Blames the election timer if the candidates stopped trying, because even correct replicas can lose an election. */
+function withMissingRetry(recording: Recording, period: Period, finding: RuleFinding): RuleFinding {
+  const last = recording.peers.findLast((one) => isWithin(period, one) && (isVoteRequest(one) || mayCampaign(one)));
+  const silenceMs = period.to - (last?.at ?? period.to);
+  if (silenceMs < Math.max(LEADERLESS_MS, (period.to - period.from) / 2)) return finding;
+  return {
+    ...finding,
+    kind: "no-election",
+    evidence: `No replica asked for votes in the last ${durationText(silenceMs)} of that time.`,
+    candidates: [finding.kind].filter(isMistake).filter((kind) => kind !== "no-election"),
+  };
 }
 
 /** A correct candidate can miss a victory by chance: this many times, or in one of this many elections. */
@@ -179,7 +200,7 @@ interface ElectionResult {
 /** Guesses why a series of elections produced no leader. */
 function failedCampaigns(
   recording: Recording,
-  campaigns: readonly RecordedPeerMessage[],
+  { campaigns, period }: { readonly campaigns: readonly RecordedPeerMessage[]; readonly period: Period },
   facts: Pick<RuleFinding, "title" | "proof">,
 ): RuleFinding {
   const needed = majoritySize(recording.replicas.length);
@@ -191,7 +212,7 @@ function failedCampaigns(
   const isWon = won.length > Math.max(MISSED_VICTORIES.countMax, results.length / MISSED_VICTORIES.oneIn);
   const steps = (isWon ? won : results).slice(0, ELECTIONS_SHOWN).map(electionMoment);
   const found = { ...facts, proof: `${facts.proof} They started ${campaigns.length} elections.`, steps };
-  const intervalMs = meanElectionIntervalMs(campaigns);
+  const intervalMs = meanElectionIntervalMs(campaigns, period);
   if (intervalMs < ELECTION_INTERVAL_MS_MIN) {
     const evidence = `On average, a candidate started a new election every ${durationText(intervalMs)}.`;
     return { ...found, kind: "timeout-too-short", evidence, candidates: ["votes-not-counted"] };
@@ -244,8 +265,42 @@ function electionMoment({ campaign: { from, event, term }, voters }: ElectionRes
   return { event, name: "Election", text: `${from} asked for votes${inTerm({ term })}. ${answers}.` };
 }
 
-/** The mean time between two elections of the same candidate. */
-function meanElectionIntervalMs(campaigns: readonly RecordedPeerMessage[]): number {
-  const spanMs = (campaigns.at(-1)?.at ?? 0) - (campaigns[0]?.at ?? 0);
-  return (spanMs * new Set(campaigns.map(({ from }) => from)).size) / campaigns.length;
+/**
+ * Returns the mean time between two elections of the same candidate, or Infinity if no candidate started two. The time
+ * from a candidate's last election to the end of the period counts too, so that a brief burst is not reported as a rate.
+ */
+function meanElectionIntervalMs(campaigns: readonly RecordedPeerMessage[], period: Period): number {
+  let totalMs = 0;
+  let elections = 0;
+  for (const [first, ...later] of Map.groupBy(campaigns, ({ from }) => from).values()) {
+    if (first === undefined || later.length === 0) continue;
+    totalMs += period.to - first.at;
+    elections += 1 + later.length;
+  }
+  return elections === 0 ? Infinity : totalMs / elections;
+}
+
+/** Bounds the search for an ignored vote request, which is quadratic. */
+const REQUESTS_EXAMINED = 1000;
+
+/**
+ * Reports that the replicas sent nothing but vote requests. A replica may ignore a rival in its own term, so at least
+ * one request must have arrived well before its receiver reached that term.
+ */
+export function unansweredVoteRequests({ peers, endedAt }: Recording): RuleFinding | undefined {
+  if (!peers.every(isVoteRequest)) return undefined;
+  const bySender = Map.groupBy(peers, ({ from }) => from);
+  const ignored = peers.slice(0, REQUESTS_EXAMINED).find(({ to, term, arrivedAt }) => {
+    if (term === undefined) return false;
+    const own = bySender.get(to)?.find((request) => (request.term ?? Infinity) >= term);
+    return (own?.at ?? endedAt) - arrivedAt > SHORT_MS;
+  });
+  if (ignored === undefined) return undefined;
+  const text = `The request of ${ignored.from}${inTerm(ignored)} reached ${ignored.to} at ${seconds(ignored.arrivedAt)}.`;
+  return {
+    kind: "votes-withheld",
+    title: "No vote request received a reply",
+    proof: `The replicas sent each other ${count(peers.length, "vote request")}, and no other message. ${text}`,
+    steps: [{ event: ignored.arrived, name: "No reply", text, isBroken: true }],
+  };
 }
