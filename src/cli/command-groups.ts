@@ -102,6 +102,11 @@ const COURSE_COMMANDS: readonly CommandEntry[] = [
         load: async () => (await import("./course/course-steps.ts")).courseStepsCommand(),
       },
       {
+        name: "shell",
+        summary: "send requests to replicas by hand, kill them and partition them",
+        load: async () => (await import("./course/course-shell.ts")).courseShellCommand(),
+      },
+      {
         name: "run",
         summary: "run a test config with the output format of the course's simulator",
         load: async () => (await import("./course/course-run.ts")).courseRunCommand(),

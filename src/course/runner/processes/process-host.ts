@@ -81,7 +81,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const { directory, traceFile, lines, observe: notify, traced = () => {} } = options;
     this.#mark = runMark(path.resolve(directory));
     claimRunDirectory(directory);
-    const roleOf = (id: CourseAddress): LogRole => this.#roleOf(id);
+    const roleOf = (id: CourseAddress): LogRole => this.roleOf(id);
     const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, notify, traced, lines }));
     this.#recorder = recorder;
     this.world = makeWorld({
@@ -342,7 +342,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     this.world.verdicts.add({ severity: "warning", code: "log-incomplete", at, text });
   }
 
-  #roleOf(replica: CourseAddress): LogRole {
+  /** Returns the role with which the log labels a replica's output. */
+  roleOf(replica: CourseAddress): LogRole {
     const { fleet, leader } = this.world;
     if (!fleet.isLiving(replica)) return "dead";
     if (fleet.isPaused(replica)) return "paused";

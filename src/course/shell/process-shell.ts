@@ -1,0 +1,98 @@
+// Runs the shell on real replica processes, and keeps their latest output.
+import { textWithStderr } from "../../lab/explain/index.ts";
+import type { TraceEvent } from "../../lab/trace/index.ts";
+import { formatLogLine, type LogLine, lineOf, logEventOf } from "../log/index.ts";
+import type { CourseAddress } from "../protocol.ts";
+import { ProcessHost, type ProcessHostOptions } from "../runner/processes/process-host.ts";
+import { runEventOf } from "../runner/run-event.ts";
+import type { Remark } from "../runner/world/verdicts.ts";
+import type { Script } from "../steps/attempt.ts";
+import { awaitCluster, runCommand } from "./commands.ts";
+import { type CommandResult, ShellWorld, type ShellWorldOptions } from "./shell-world.ts";
+
+/** The options of a ProcessShell. */
+export interface ProcessShellOptions
+  extends Pick<ProcessHostOptions, "command" | "seed" | "directory">,
+    Pick<ShellWorldOptions, "replicas" | "timeoutMs"> {
+  /** The program and its version, for the trace. */
+  readonly producer: string;
+  /** Receives crashes, invalid messages and warnings when they occur, which may be between commands. */
+  readonly onProblem: (text: string, severity: Remark["severity"]) => void;
+}
+
+/** The log file stops growing at a limit, so the latest lines are kept in memory. */
+const LOG_LINES_KEPT = 1000;
+const STDERR_LINES_KEPT = 10;
+
+/** A cluster of replica processes. Call `start`, then `execute` for one command at a time, and finally `stop`. */
+export class ProcessShell {
+  readonly #options: ProcessShellOptions;
+  readonly #host: ProcessHost<ShellWorld<Buffer>>;
+  readonly #log: string[] = [];
+  readonly #stderr = new Map<CourseAddress, readonly string[]>();
+  #running: Promise<unknown> | undefined;
+
+  /** Throws RunDirectoryError if the directory cannot be used. */
+  constructor(options: ProcessShellOptions) {
+    this.#options = options;
+    this.#host = new ProcessHost(
+      { ...options, observe: (event) => this.#observe(event) },
+      ({ observe }) => new ShellWorld<Buffer>({ ...options, observe, onProblem: (problem) => this.#report(problem) }),
+    );
+  }
+
+  /** Starts the replicas, and waits for their first election. Rejects with RunDirectoryError. */
+  async start(): Promise<CommandResult> {
+    const { replicas, seed, producer } = this.#options;
+    const started = this.#run(awaitCluster(this.#host.world));
+    this.#running = this.#host.run(runEventOf({ name: "shell", replicas }, { seed, producer }));
+    await Promise.race([started, this.#running]);
+    return started;
+  }
+
+  /** Runs one line of input, which must not be blank. */
+  execute(line: string): Promise<CommandResult> {
+    return this.#run(runCommand(this.#host.world, line, this.#log));
+  }
+
+  /** Stops all processes, and closes the log files. */
+  async stop(): Promise<void> {
+    this.#host.world.finish();
+    await this.#running;
+    await this.#host.stop();
+    this.#host.close(undefined);
+  }
+
+  #run(script: Script<CommandResult>): Promise<CommandResult> {
+    return new Promise((resolve) => this.#host.world.run(script, resolve));
+  }
+
+  #observe(event: TraceEvent): void {
+    if (event.type === "replica-output") {
+      const { at, replica, stream, text } = event;
+      this.#addToLog({
+        at,
+        replica,
+        role: this.#host.roleOf(replica),
+        source: stream === "stderr" ? "err" : "out",
+        text,
+      });
+      if (stream === "stderr" && text.trim() !== "")
+        this.#stderr.set(replica, [...(this.#stderr.get(replica) ?? []), text].slice(-STDERR_LINES_KEPT));
+    } else if (event.type !== "state") {
+      const logged = logEventOf(event);
+      if (logged !== undefined) this.#addToLog(lineOf(logged));
+    }
+  }
+
+  #addToLog(line: LogLine): void {
+    this.#log.push(formatLogLine(line));
+    if (this.#log.length > LOG_LINES_KEPT) this.#log.shift();
+  }
+
+  #report({ severity, replica = "runner", text }: Pick<Remark, "severity" | "replica" | "text">): void {
+    if (severity === "warning") return this.#options.onProblem(`warning: ${replica}: ${text}`, severity);
+    const problem = { text: `${replica} ${text}`, stderr: this.#stderr.get(replica) };
+    this.#options.onProblem(textWithStderr(problem), severity);
+  }
+}
