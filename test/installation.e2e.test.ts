@@ -48,6 +48,13 @@ test("a ZIP download works with 4 GiB, without install scripts, and with % and #
   assert.match(await shell(`${conditions} && npm run check`, download), /^ok +dead code/m);
 });
 
+test("npm run build works as the first command in a fresh clone", { timeout: TIMEOUT_MS }, async () => {
+  const clone = temporaryDirectory();
+  copySources(clone);
+  await shell("npm run build", clone);
+  assert.ok(existsSync(path.join(clone, "dist/site/cluster.html")));
+});
+
 test("an installation from a git URL works, and adds no Node binary", { timeout: TIMEOUT_MS }, async () => {
   const repository = temporaryDirectory();
   copySources(repository);

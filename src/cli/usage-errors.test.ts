@@ -20,6 +20,8 @@ async function parsed(line: string): Promise<Command> {
 
 const CURES: Readonly<Record<string, RegExp>> = {
   "set a b": /^unknown command 'set'; use keelson put KEY VALUE$/,
+  course: /keelson course simple-1, keelson course steps /,
+  "course run": /\.\/run configs\/simple-1\.json, keelson course steps /,
   "ls /": /use keelson get "" --prefix --keys-only$/,
   "rm a": /use keelson del KEY/,
   "cluster-health": /use keelson endpoint health --cluster$/,

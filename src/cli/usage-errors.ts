@@ -58,6 +58,9 @@ const TIMEOUT_ADVICE = byWord({
 /** The usual first flags of etcd, which needs no command before them. */
 const MEMBER_FLAG = /^--?(name$|data-dir$|config-file$|listen-|advertise-|initial-)/;
 
+const COURSE_ALTERNATIVES =
+  "keelson course steps to test one Raft rule at a time, or keelson course shell to send requests by hand";
+
 /** By command: advice for a word that begins with a dash, but is not meant as its flag. */
 const DASH_ADVICE: ReadonlyMap<string, string> = new Map([
   ["lock", "put -- before a program with flags: keelson lock NAME -- PROGRAM"],
@@ -78,6 +81,8 @@ export function usageError(error: CommanderError, command: Command): string {
     case "commander.excessArguments":
       return `${message.replace(/\.$/, "")}; ${adviceForExcess(command)}`;
     case "commander.missingArgument":
+      if (command.name() === "course") return `${message}; try keelson course simple-1, ${COURSE_ALTERNATIVES}`;
+      if (command.name() === "run") return `${message}; try ./run configs/simple-1.json, ${COURSE_ALTERNATIVES}`;
       return command.getOptionValue("prefix") === true ? `${message}; the key "" selects all keys` : message;
     default:
       return message.replace(/^command-argument value ('.*') is invalid for argument '([^']*)'/, "<$2> cannot be $1");

@@ -45,7 +45,7 @@ async function run(
   test: string,
   { replica, silence = false, config_directory, view = false }: CourseRunOptions,
 ): Promise<void> {
-  const { command, notice } = findReplica(replica, { isGraded: true });
+  const { command } = findReplica(replica, { isGraded: true });
   const isAll = test === "all";
   const configs = loadConfigs(
     isAll ? COURSE_CONFIGS.map((name) => path.join(config_directory, `${name}.json`)) : [test],
@@ -53,7 +53,7 @@ async function run(
   const colors = wantsColors(process.stdout, process.env);
   endReplicasOnSignals();
   // Standard output stays that of the course's simulator.
-  if (notice !== undefined) writeStderr(`${notice}\n`);
+  if (replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const results: RunResult[] = [];
   let heading = "";
   for (const loaded of configs) {
@@ -73,7 +73,6 @@ async function run(
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);
   await conclude(results, { view });
-  if (notice !== undefined) writeStderr(`${notice}\n`);
 }
 
 function createDisplay({ silence }: { readonly silence: boolean }): CourseDisplay {

@@ -101,6 +101,7 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   const shard = openShard(options, { configs, replica: command.text });
   endReplicasOnSignals();
   if (notice !== undefined) writeStdout(`${notice}\n`);
+  else if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
   const display = new ProgressDisplay(process.stderr, { total });
   const made = await makeRuns(configs, command, {

@@ -49,6 +49,6 @@ describe("the default replica", () => {
     assert.match(findReplica(undefined, { isGraded: false }).notice ?? "", /Keelson's own replica/);
     assert.equal(findReplica(path.join(ROOT, "3700kvstore"), { isGraded: true }).notice, undefined);
     process.chdir(ROOT);
-    assert.match(findReplica(undefined, { isGraded: true }).notice ?? "", /Keelson's own replica/);
+    assert.equal(findReplica(undefined, { isGraded: true }).notice, undefined);
   });
 });

@@ -24,7 +24,7 @@ export function replicaOption(): Option {
 /** The replica under test. */
 export interface FoundReplica {
   readonly command: ReplicaCommand;
-  /** A line to print before and after the results if the replica is Keelson's own, and --replica didn't name it. */
+  /** A line to print before and after the results if Keelson's own replica stands in for a missing one. */
   readonly notice: string | undefined;
 }
 
@@ -33,14 +33,15 @@ export interface FoundReplica {
  * in only if that directory shows no sign of a replica, and the result isn't graded. Throws ConfigError.
  */
 export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
-  const resolved = resolveReplica(given ?? programOfProject() ?? fallbackReplica({ isGraded }));
+  const chosen = given ?? programOfProject();
+  const resolved = resolveReplica(chosen ?? fallbackReplica({ isGraded }));
   const result = resolved.ok ? buildReplica(resolved.command) : resolved;
   if (!result.ok) throw new ConfigError(given === undefined ? result.problem : `--replica: ${result.problem}`);
   const { command } = result;
   if (realpathSync(command.program) !== realpathSync(OWN_REPLICA)) return { command, notice: undefined };
-  const notice = "This tests Keelson's own replica, not yours. To test yours, give --replica.";
+  const notice = "Using Keelson's own replica, because this directory has none. To use yours, pass --replica.";
   // Our own is a shell script that finds its files by itself.
-  return { command: { ...command, project: undefined }, notice: given === undefined ? notice : undefined };
+  return { command: { ...command, project: undefined }, notice: chosen === undefined ? notice : undefined };
 }
 
 function programOfProject(): string | undefined {

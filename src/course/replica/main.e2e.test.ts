@@ -98,6 +98,18 @@ test("it ends when its simulator is gone: each refused datagram is reported to t
   assert.equal(status, 0);
 });
 
+test("a replica that is started without a simulator says how to run it", async () => {
+  const unused = createSocket("udp4").bind(0, "127.0.0.1");
+  await once(unused, "listening");
+  const { port } = unused.address();
+  unused.close();
+  const replica = start([String(port), "0000", "0001", "0002"], {});
+  const output = outputOf(replica);
+  const [status] = await once(replica, "close");
+  assert.equal(status, 2);
+  assert.match(output.text, new RegExp(`no simulator is listening on UDP port ${port}.*\\./run .*course shell`));
+});
+
 test("what it cannot work with is one line on stderr, and exit status 2", async () => {
   const damaged = path.join(root, "damaged");
   const cases: readonly (readonly [readonly string[], string])[] = [

@@ -4,10 +4,14 @@ import { flushCompileCache } from "node:module";
 import { isAddress, type JsonObject } from "../protocol.ts";
 import { CourseReplica } from "./course-replica.ts";
 import { DebugLog } from "./debug-log.ts";
+import { courseSettings } from "./settings.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
 import { machineClockMs, Ticks } from "./ticks.ts";
 
 const usage = "usage: 3700kvstore <UDP port> <own id> <other id> [<other id> ...]";
+const howToRun =
+  "A simulator starts the replicas and relays their messages: use `./run configs/simple-1.json` to run a test, or " +
+  "`keelson course shell` to send requests by hand.";
 
 /** The replica exits when its simulator's port has been closed for this long, ms. */
 const orphanedMs = 3_000;
@@ -45,7 +49,7 @@ function run({ port, id, others }: Arguments): void {
     ...(stateFile && { restored: stateFile.restored, persist: (changes) => stateFile.save(changes) }),
   });
   const socket = createSocket("udp4");
-  const checkSendError = exitWithSimulator(socket);
+  const checkSendError = exitWithSimulator(socket, port);
   const flush = () => {
     for (const datagram of replica.takeMessages()) socket.send(JSON.stringify(datagram), checkSendError);
     log.observe(replica.raft);
@@ -75,15 +79,24 @@ function run({ port, id, others }: Arguments): void {
  * Makes the process exit if the simulator has exited without killing its replicas. The kernel reports ECONNREFUSED on
  * the next use of the socket, which is either a read (an "error" event) or a send. So pass the returned function as the
  * callback of every send.
+ *
+ * If even the hello is refused, a user has started the replica by hand, so the replica explains what is missing.
  */
-function exitWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null) => void {
+function exitWithSimulator(socket: Socket, port: number): (error: NodeJS.ErrnoException | null) => void {
+  const startedAt = machineClockMs();
+  let hasReceived = false;
   let refusedSince: number | undefined;
   const checkSendError = (error: NodeJS.ErrnoException | null) => {
     if (error?.code !== "ECONNREFUSED") return;
     refusedSince ??= machineClockMs();
-    if (machineClockMs() - refusedSince > orphanedMs) process.exit(0);
+    if (machineClockMs() - refusedSince <= orphanedMs) return;
+    // During its quiet period, a replica that has received nothing sends only its hello.
+    const wasHelloRefused = !hasReceived && refusedSince - startedAt < courseSettings.quietMs / 2;
+    if (wasHelloRefused) fail(`no simulator is listening on UDP port ${port}. ${howToRun}`);
+    process.exit(0);
   };
   socket.on("message", () => {
+    hasReceived = true;
     refusedSince = undefined;
   });
   socket.on("error", (error: NodeJS.ErrnoException) => {
@@ -95,7 +108,7 @@ function exitWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null
 
 /** Returns the parsed arguments, or an error message. */
 function parseArguments([port, id, ...others]: readonly string[]): Arguments | string {
-  if (port === undefined || id === undefined || others.length === 0) return usage;
+  if (port === undefined || id === undefined || others.length === 0) return `${usage}. ${howToRun}`;
   const number = Number(port);
   if (!Number.isInteger(number) || number < 1 || number > 65_535) {
     return `port "${port}" is not a UDP port (1 to 65535); ${usage}`;

@@ -51,7 +51,7 @@ export function planCluster(
   directory: string,
   { askedPorts, hasTls }: { readonly askedPorts: readonly number[] | undefined; readonly hasTls: boolean },
 ): ClusterPlan {
-  const file = readPlanFile(directory);
+  const file = existingCluster(directory);
   const known = file?.clientPorts;
   if (file !== undefined && hasTls && file.tls !== true)
     throw new ServerConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
@@ -61,7 +61,7 @@ export function planCluster(
     );
   const ports = known ?? askedPorts ?? DEFAULT_PORTS;
   const members = ports.map((clientPort, at): PlannedMember => {
-    const name = `m${at + 1}`;
+    const name = memberName(at);
     const dataDirectory = path.join(directory, name);
     return { name, clientPort, peerPort: clientPort + 1, dataDirectory, logFile: path.join(directory, `${name}.log`) };
   });
@@ -129,7 +129,7 @@ export async function requireFreePorts({ directory, members }: ClusterPlan): Pro
 }
 
 async function portInUse(port: number, directory: string): Promise<string> {
-  const plan = readPlanFile(directory);
+  const plan = existingCluster(directory);
   if (plan?.process !== undefined && isAlive(plan.process))
     return `the cluster in ${directory} is already running: process ${plan.process}, clients connect to 127.0.0.1:${plan.clientPorts[0]}`;
   const others = `--base-port ${await freeBasePort()}`;
@@ -158,7 +158,20 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Undefined if there is no cluster yet. */
+function memberName(index: number): string {
+  return `m${index + 1}`;
+}
+
+/** Returns the saved plan, unless it was left by a start that failed before it created any member. */
+function existingCluster(directory: string): PlanFile | undefined {
+  const plan = readPlanFile(directory);
+  if (plan === undefined) return undefined;
+  const hasMembers = plan.clientPorts.some((_, at) => existsSync(path.join(directory, memberName(at))));
+  const isStarting = plan.process !== undefined && isAlive(plan.process);
+  return hasMembers || isStarting ? plan : undefined;
+}
+
+/** Returns undefined if no plan has been saved. */
 function readPlanFile(directory: string): PlanFile | undefined {
   const file = planFile(directory);
   if (!existsSync(file)) return undefined;

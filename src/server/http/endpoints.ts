@@ -76,6 +76,11 @@ export async function serveEndpoint(
   response: HttpResponse,
 ): Promise<void> {
   const url = URL.parse(request.url ?? "", "http://member");
+  if (url?.pathname === "/" && options.ui !== undefined && isPageRequest(request)) {
+    // The location is relative, so that it also works behind a proxy that adds a path prefix.
+    response.writeHead(302, { location: "ui/", vary: "accept", "content-length": 0 }).end();
+    return;
+  }
   const ui = url !== null && /^\/ui(\/|$)/.test(url.pathname) ? options.ui : undefined;
   if (url === null || (ui === undefined && !ENDPOINT_PATHS.includes(url.pathname))) return send(response, NOT_FOUND);
   if (request.method !== "GET" && request.method !== "HEAD") {
@@ -85,6 +90,15 @@ export async function serveEndpoint(
   if (url.pathname === "/metrics") return sendMetrics(options, request, response);
   await (ui?.(url, request, response) ?? answer(options, url, response));
 }
+
+/** Whether a browser is navigating to the URL. Java's HttpURLConnection also asks for HTML by default. */
+function isPageRequest({ method, headers }: HttpRequest): boolean {
+  const isJava = headers["user-agent"]?.startsWith("Java/") ?? false;
+  return (method === "GET" || method === "HEAD") && ACCEPTS_HTML.test(headers.accept ?? "") && !isJava;
+}
+
+/** Matches an Accept header that lists HTML, unless with the weight 0. */
+const ACCEPTS_HTML = /\btext\/html\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i;
 
 const NOT_FOUND: HttpAnswer = { status: 404, type: "text/plain; charset=utf-8", body: "404 page not found\n" };
 

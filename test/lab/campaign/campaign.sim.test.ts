@@ -80,7 +80,7 @@ test("what a campaign prints names the seed, the rule, what happened, the replay
   assert.match(text, /failed seed 14: exception: .*\n {2}TypeError: a planted mistake\n/);
   assert.match(text, /failed seed 15: died: .*\n {2}the worker ended: SIGKILL\n {2}last words\n/);
   assert.match(text, / 12 {2}elections won\n/);
-  assert.match(text, /never reached, so nothing is claimed about it:\n(?: +0 {2}.*\n)* +0 {2}snapshots installed\n/);
+  assert.match(text, /never reached, and therefore untested:\n(?: +0 {2}.*\n)* +0 {2}snapshots installed\n/);
 });
 
 test("a campaign may end at the first failure", async () => {

@@ -119,3 +119,13 @@ test("a cluster without TLS does not get it later", async () => {
   assert.equal(await secure.ended(), 2);
   assert.match(secure.output, /^keelson: the cluster in .* was created without --tls; choose another --data-dir\n$/);
 });
+
+test("a start that creates no member does not fix the ports or the TLS setting", async () => {
+  const directory = temporaryDirectory();
+  const failed = new DevProcess(directory, { flags: [`--base-port=${await freeBasePort()}`, "--tls", "4000"] });
+  assert.equal(await failed.ended(), 1, failed.output);
+  assert.match(failed.output, /"4000" is not a flag; with npm, put -- before the flags/);
+  const corrected = new DevProcess(directory, { flags: [`--base-port=${await freeBasePort()}`, "--once"] });
+  assert.equal(await corrected.ended(), 0, corrected.output);
+  assert.doesNotMatch(corrected.output, /https:/);
+});

@@ -40,6 +40,8 @@ export function formatCampaign(report: CampaignReport, look: SummaryOptions): st
       ...figureLines(report),
       ...coverageLines(report, paint),
       ...failureLines(report, options),
+      // The counters can fill more than a screen. The headline stays first, because scripts read it there.
+      `result: ${verdict(report, paint)}`,
     ].join("\n");
   }
   const replay = (config: string, seed: string) => {
@@ -88,18 +90,19 @@ export function formatFailure(failed: FailedSeed, { colors, program, job }: Fail
   ].join("\n");
 }
 
-function headline(
-  { totals, seeds, wallMs, provenance, interrupted, job, shard }: CampaignReport,
-  paint: Paint,
-): string {
-  const { runs, failing } = totals;
+function headline(report: CampaignReport, paint: Paint): string {
+  const { seeds, wallMs, provenance, shard } = report;
   const which = seeds.length === 0 ? "no seeds" : `seeds ${seeds.slice(0, 5).map(formatSeedRange).join(", ")}`;
+  const code = provenance.commit ?? `keelson ${provenance.version}`;
+  const part = shard === undefined ? "" : `shard ${formatShard(shard)}, `;
+  return `${part}${which}: ${verdict(report, paint)}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
+}
+
+function verdict({ totals: { runs, failing }, interrupted, job }: CampaignReport, paint: Paint): string {
   const outcome = failing === 0 ? paint("good", "none failed") : paint("bad", `${failing} FAILED`);
   const early = interrupted ? `${paint("fair", "interrupted")}, ` : "";
   const twice = job.twice ? ", each executed twice" : "";
-  const code = provenance.commit ?? `keelson ${provenance.version}`;
-  const part = shard === undefined ? "" : `shard ${formatShard(shard)}, `;
-  return `${part}${which}: ${early}${count(runs)} runs${twice}, ${outcome}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
+  return `${early}${count(runs)} runs${twice}, ${outcome}`;
 }
 
 function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
@@ -148,7 +151,7 @@ function coverageLines({ totals }: CampaignReport, paint: Paint): readonly strin
   return [
     "reached, in all runs together:",
     ...reached.map(line),
-    ...(never.length === 0 ? [] : [paint("fair", "never reached, so nothing is claimed about it:")]),
+    ...(never.length === 0 ? [] : [paint("fair", "never reached, and therefore untested:")]),
     ...never.map((counter) => paint("fair", line(counter))),
   ];
 }

@@ -50,6 +50,12 @@ The default client ports are 2379, 22379 and 32379. Press Ctrl-C to stop all mem
 Exit status: 0 stopped, 1 a member cannot start or --once was interrupted, 2 invalid flags or a port in use`;
 
 async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
+  const [first] = extra;
+  // npm consumes the flag in `npm start --base-port 4000`, and passes on only its value.
+  if (first !== undefined && !first.startsWith("-"))
+    writeStderr(
+      `keelson dev: "${first}" is not a flag; with npm, put -- before the flags: npm start -- --base-port 4000\n`,
+    );
   const plan = await planAndPrepareCluster(flags);
   const signal = nextSignal();
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
@@ -76,7 +82,7 @@ async function planAndPrepareCluster(flags: DevFlags): Promise<ClusterPlan> {
 
 function askedPorts({ basePort, ports }: DevFlags): readonly number[] | undefined {
   if (basePort !== undefined && ports !== undefined)
-    throw new ConfigError("--base-port and --ports exclude each other");
+    throw new ConfigError("--base-port and --ports are mutually exclusive");
   if (basePort !== undefined) return portsFrom(basePort);
   if (ports === undefined) return undefined;
   const numbers = ports.map(Number);
