@@ -36,7 +36,9 @@ export type Decision =
   | { readonly type: "serve" }
   /** Decide again when the member's state changes, or after `limitMs`. */
   | { readonly type: "wait"; readonly limitMs?: number }
-  /** `isDetour` means that the member could serve the call slowly, so DiskDetour limits the rate of these errors. */
+  /**
+   * `isSlowDiskFailover` means that the member could serve the call slowly. SlowDiskFailover rate-limits these errors.
+   */
   | { readonly type: "reject"; readonly error: RpcError; readonly isDetour?: true };
 
 const SERVE: Decision = { type: "serve" };
@@ -45,7 +47,7 @@ const CATCHING_UP: Outage = { cause: "catching-up", reason: undefined };
 
 /** How long a call waits for a short outage to end. See `gracePeriodMs`. */
 const GRACE = { minMs: 100, maxMs: 5000, shareOfTimeout: 1 / 20 };
-/** The longest wait of a call that has no deadline, and that its client would not retry. */
+/** The maximum wait for a call that has no deadline and that its client would not retry. */
 const UNRETRIED_WAIT_MS = 60_000;
 
 /** Returns what a member in this state does with the call. A call that is rejected before it is open has no effect. */
@@ -81,7 +83,7 @@ function decideOpenStream(member: MemberState, call: CallState): Decision {
   return client.requiresLeader && member.leader === "overdue" ? reject(noLeaderError(client, member)) : SERVE;
 }
 
-/** Returns the outage that keeps the call from its handler, if any. */
+/** Returns the outage that prevents the call from being served, if any. */
 function outageFor(member: MemberState, { method, client, isSerializableRead }: CallState): Outage | undefined {
   // Patroni reads its leader key with serializable reads, and stops a healthy primary if the key is outdated.
   const needsCurrentData = client.kind === "patroni";

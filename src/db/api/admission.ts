@@ -42,7 +42,7 @@ export class Admission {
     });
   }
 
-  /** Stops listening to the member, and cancels the timer that belongs to no call. */
+  /** Unsubscribes from the member's events, cancels the election timer, and wakes the waiting calls. */
   close(): void {
     for (const unsubscribe of this.unsubscribes) unsubscribe();
     this.stopElectionTimer();

@@ -18,11 +18,11 @@ import { watchService } from "./services/watch/watch-service.ts";
 export interface Api {
   /** The methods of all services, by their paths: "/package.Service/Method". */
   readonly methods: ReadonlyMap<string, BoundMethod>;
-  /** Cancels the timer that doesn't belong to a call. */
+  /** Stops admission control's timer and subscriptions. */
   close(): void;
 }
 
-/** `accessed` receives an event for each call. */
+/** Creates the API of a member. `accessed` receives an access log event for each call. */
 export function createApi(member: Member, context: ApiContext, accessed?: (event: AccessEvent) => void): Api {
   const methods = [
     ...kvService(member, context),

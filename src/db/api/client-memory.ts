@@ -14,15 +14,15 @@ const BYTES_MAX = 268_435_456;
 
 export interface MemoryLimits {
   /**
-   * The soft limit, for requests that can wait. A connection is over its share if it uses more than all connections
-   * together leave free.
+   * The soft limit, for requests that can wait. A connection is over its share if its usage exceeds the unused part of
+   * this limit.
    */
   readonly sharedBytes?: number;
   /** The hard limit: beyond it, the connection that uses the most is closed. */
   readonly bytesMax?: number;
 }
 
-/** The connection to `client` (its address and port) was closed. It used `bytes`, more than any other. */
+/** Reports that the connection to `client` (address and port) was closed because it used the most memory. */
 export type MemoryReport = (client: string, bytes: number) => void;
 
 /** The memory of one connection. */
@@ -45,7 +45,7 @@ export class ClientMemory {
     this.report = report;
   }
 
-  /** The account exists until the socket is closed. */
+  /** Opens an account that lasts until the socket is closed. */
   open(socket: ClientSocket): MemoryAccount {
     const account = { bytes: 0, socket };
     this.accounts.add(account);

@@ -1,4 +1,4 @@
-// What the headers of a call say about its client.
+// Identifies the client library and the call options from the request headers.
 import { readTimeout } from "./grpc/request-headers.ts";
 import type { Call } from "./service.ts";
 

@@ -1,5 +1,4 @@
-// A client's connection: its socket, its events for metrics and logs, and the containment of errors to that one
-// connection.
+// Types for a client connection and its events, and the error handling that confines a failure to one connection.
 
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -8,7 +7,7 @@ import type { BoundMethod } from "./service.ts";
 
 /** A client's connection: a socket, or any other byte stream. It must close, or end, when the client's side does. */
 export interface ClientSocket extends Duplex {
-  /** The client's name in logs, and in the queue of sign-ins. */
+  /** Identifies the client in logs and in the sign-in queue. */
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
 }
@@ -35,11 +34,11 @@ export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: ClientSo
 
 /** Events of a connection. */
 export interface ConnectionObserver {
-  /** `clientVersion`: the header `client-api-version`, which etcd's Go client sends. Any text. */
+  /** A call has started. `clientVersion` is the unvalidated `client-api-version` header of etcd's Go client. */
   readonly started?: (method: BoundMethod, clientVersion: string | undefined) => void;
   /** A streaming call has sent responses, or a bidirectional one has received a request. */
   readonly streamed?: (method: BoundMethod, direction: "sent" | "received", messages: number) => void;
-  /** An HTTP/1.1 connection carries a call, perhaps not its first. Its bytes don't reach the next two functions. */
+  /** Called for each call over HTTP/1.1. That traffic is not reported through `sentBytes` and `receivedBytes`. */
   readonly calledOverHttp1?: (socket: Socket) => void;
   /** A call has ended. */
   readonly handled?: (method: BoundMethod, status: number, ms: number) => void;

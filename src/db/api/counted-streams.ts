@@ -1,8 +1,8 @@
-// The count of the messages of streaming calls, over gRPC and JSON alike.
+// Counts the messages of streaming calls, for both gRPC and the JSON gateway.
 import type { ConnectionObserver } from "./client-socket.ts";
 import type { BoundMethod, Responses } from "./service.ts";
 
-/** Wraps a method so that `streamed` learns of its messages. A unary one is returned as it is. */
+/** Wraps a streaming method so that its messages are reported to `streamed`. A unary method is returned unchanged. */
 export function counted(method: BoundMethod, streamed: NonNullable<ConnectionObserver["streamed"]>): BoundMethod {
   const sent = (messages: number): void => streamed(method, "sent", messages);
   const received = (): void => streamed(method, "received", 1);

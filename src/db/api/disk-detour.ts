@@ -1,23 +1,23 @@
-// The refusals by which a member with a slow disk sends Keelson's clients to another member.
+// Rate-limits the errors with which a member that has a slow disk makes Keelson's clients fail over.
 //
-// The client leaves a member after one refusal, and repeats the call elsewhere. But it may know or reach no other
-// member, and slow service is better than none. So each connection is served for a second before one call is refused.
+// After one rejection, the client retries the call on another member. But the client may be unable to reach any other
+// member, and slow service is better than none. So each connection is served for a second before one call is rejected.
 import type { Clock } from "../../base/index.ts";
 
 const SERVED_MS = 1000;
-/** Connections don't report their end here, so all are forgotten at this number. */
+/** This class is not notified of closed connections, so the map is cleared when it reaches this size. */
 const CONNECTIONS_MAX = 100_000;
 
 export class DiskDetour {
   private readonly clock: Pick<Clock, "now">;
-  /** By the client's address and port. */
+  /** The start of each connection's current service period, keyed by the client's address and port. */
   private readonly servedSince = new Map<string | undefined, number>();
 
   constructor(clock: Pick<Clock, "now">) {
     this.clock = clock;
   }
 
-  /** Whether to refuse this call of a connection. */
+  /** Records a call from this client, and returns whether to reject it. */
   refuses(client: string | undefined): boolean {
     const now = this.clock.now();
     const since = this.servedSince.get(client);
@@ -27,7 +27,7 @@ export class DiskDetour {
     return false;
   }
 
-  /** The disk keeps up. */
+  /** Forgets all connections. Called when the disk is healthy. */
   end(): void {
     if (this.servedSince.size > 0) this.servedSince.clear();
   }

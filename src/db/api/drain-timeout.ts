@@ -1,5 +1,5 @@
-// The timeouts for clients that stop reading a large response. Until it is sent, the response pins records against
-// compaction, and pages of the engine.
+// Timeouts for clients that stop reading a large response. Until the response is sent, it pins storage engine pages and
+// prevents the compaction of its records.
 import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { CompactionWait, Responses } from "./service.ts";

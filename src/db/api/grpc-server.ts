@@ -1,5 +1,5 @@
-// A member's gRPC server, on byte streams that were accepted elsewhere. It opens no port, and all its timers are the
-// host's.
+// A member's gRPC server, on connections that were accepted elsewhere. It opens no port, and uses the host's clock for
+// all timers.
 import type { AccessEvent } from "./access/access-log.ts";
 import { type Api, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
@@ -22,7 +22,7 @@ export interface ClientObserver extends ConnectionObserver {
 
 export interface GrpcServerOptions {
   readonly host: ApiHost;
-  /** Undefined: the member is still starting, and calls wait for `serve` or `refuse`. */
+  /** Omit this while the member is still starting. Calls then wait until `serve` or `refuse` is called. */
   readonly member?: Member;
   readonly limits?: Partial<ApiOptions>;
   readonly observer?: ClientObserver;
@@ -101,7 +101,7 @@ export class GrpcServer {
     this.isSilent = true;
   }
 
-  /** Refuses calls with this reason until `serve`, so that clients go to another member during a long start. */
+  /** Rejects calls with this reason until `serve` is called, so that clients fail over during a long startup. */
   refuse(reason: string): void {
     this.startup.refuse(reason);
   }
@@ -142,8 +142,8 @@ export class GrpcServer {
   }
 
   /**
-   * Takes over a connection whose `first` bytes have been read. Undefined: more bytes are needed to choose the
-   * protocol.
+   * Takes over a connection whose `first` bytes have been read. Returns undefined if more bytes are needed to detect
+   * the protocol.
    */
   protected serveConnection(socket: ClientSocket, first: Uint8Array): ServedConnection | undefined {
     const connection = new Http2Connection(socket, this.http2, { isSilent: this.isSilent });

@@ -1,4 +1,4 @@
-// The port between a member's API and the program that runs it: a server process, or a simulation.
+// The interface between a member's API and the program that runs it: a server process, or a simulation.
 //
 // The API takes time, timers and randomness only from here, and its modules keep no state. So several members can live
 // in one process, and one that is paused doesn't delay the others. With a virtual clock, seeded bytes and a hasher
@@ -13,8 +13,8 @@ import { Semaphore } from "./semaphore.ts";
 import { SendQueues } from "./send-queues.ts";
 
 /**
- * Tasks in the pool share. Fewer would slow clients with JWTs: a permit is released only when the event loop has seen
- * the task's result.
+ * The number of permits of `ApiHost.poolShare`. Fewer would slow down JWT clients, because a permit is released only
+ * after the event loop has processed the task's result.
  */
 const POOL_TASKS_MAX = 16;
 
@@ -22,7 +22,10 @@ const POOL_TASKS_MAX = 16;
 export const DELAY_MS_MAX = 2 ** 31 - 1;
 
 export interface ApiHost {
-  /** A virtual clock must let time pass between turns: a read waits for a large commit by polling once per turn. */
+  /**
+   * A virtual clock must advance between event loop iterations, because a read waits for a large commit by polling once
+   * per iteration.
+   */
   readonly clock: Clock;
   /** One per member, on that member's clock. */
   readonly scheduler: Scheduler;
@@ -36,7 +39,7 @@ export interface ApiHost {
    * The share of libuv's thread pool that anonymous callers can occupy. Members of one process should share it.
    *
    * The pool has one queue, and the log's writes go through it. Work that any client can cause, such as verifying a JWT
-   * or reading a file of the cluster page, waits here instead. A write then finds only a few short tasks ahead of it,
+   * or reading a file of the web UI, waits here instead. A write then finds only a few short tasks ahead of it,
    * however many requests arrive.
    */
   readonly poolShare: Semaphore;
@@ -44,7 +47,7 @@ export interface ApiHost {
   readonly sendQueues: Pick<SendQueues, "bytesOf">;
 }
 
-/** A host on `clock`. The parts that aren't given are Node's, and belong to this host alone. */
+/** Creates a host on `clock`. Components missing from `given` use the Node implementations and are not shared. */
 export function createApiHost(clock: Clock, given: Partial<Omit<ApiHost, "clock">> = {}): ApiHost {
   return {
     clock,

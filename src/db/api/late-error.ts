@@ -1,7 +1,7 @@
-// The errors that are no refusals. Their codes don't show that, because refusals have the same ones.
+// Distinguishes errors after which a write may have taken effect from rejections, which use the same gRPC codes.
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 
-/** Ends a request too late to prevent its write, if it has one. */
+/** An error that occurred too late to prevent the request's write, if the request has one. */
 export class LateError extends RpcError {
   readonly write: "applied" | "indeterminate";
 

@@ -1,4 +1,4 @@
-// The port through which the services use their member. db/member implements it with a replica.
+// The interface through which the services access their member. db/member implements it on top of a replica.
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
 import type { Attributed, AuthCommand, AuthReader, Principal } from "../auth/index.ts";
@@ -18,8 +18,8 @@ export interface MemberStatus {
 /** The state of a member's disks, as far as it concerns clients. */
 export interface MemberDisk {
   /**
-   * Defined while clients should use another member. `isHung`: this one applies nothing; otherwise it only serves
-   * slowly. `reason` is one line.
+   * Defined while clients should use another member. With `isHung`, this member cannot apply any entries; otherwise it
+   * is merely slow. `reason` is a single line.
    */
   readonly trouble: { readonly reason: string; readonly isHung: boolean } | undefined;
 }
@@ -51,7 +51,7 @@ export interface Member {
   readonly memberId: bigint;
   /** This member's store, which serves reads and watches. The member makes unsynced watchers catch up. */
   readonly watchable: WatchableReader;
-  /** 0n: no leader is known. */
+  /** The leader's ID, or 0n if no leader is known. */
   readonly leader: bigint;
   readonly raftTerm: number;
   readonly isLearner: boolean;
@@ -75,7 +75,7 @@ export interface Member {
    * accepted the command.
    */
   execute(command: Command & Attributed): Promise<CommandResult | Refused>;
-  /** The same for users, roles and permissions. */
+  /** Like `execute`, but for commands that change users, roles and permissions. */
   changeUsers(command: AuthCommand & Attributed): Promise<void>;
   /** Calls `listener` when users or permissions have changed. Returns a function that removes the listener. */
   onUsersChange(listener: () => void): () => void;
@@ -83,11 +83,14 @@ export interface Member {
   linearize(): Promise<void>;
   /** Resolves when the last compaction has deleted its records. */
   compacted(): Promise<void>;
-  /** Rates a compaction that waits for a reader. The store has grown by `growthBytes` since that reader started. */
+  /**
+   * Returns the urgency of a compaction that is blocked by a reader. The store has grown by `growthBytes` since that
+   * reader started.
+   */
   compactionUrgency(growthBytes: number): CompactionUrgency;
 
   leases: {
-    /** Renews a lease on the leader. Resolves with its TTL in seconds; 0: the lease doesn't exist. */
+    /** Renews a lease on the leader. Resolves with its TTL in seconds, or 0 if the lease doesn't exist. */
     keepAlive(id: LeaseId): Promise<number>;
     timeToLive(id: LeaseId): Promise<LeaseTtl | undefined>;
   };
@@ -103,7 +106,7 @@ export interface Member {
     remove(id: bigint, by: Principal | undefined): Promise<void>;
     update(id: bigint, peerUrls: readonly string[], by: Principal | undefined): Promise<void>;
     promote(id: bigint, by: Principal | undefined): Promise<void>;
-    /** Resolves when `target` leads. Any member may be asked. */
+    /** Resolves when `target` is the leader. This may be called on any member. */
     moveLeader(target: bigint): Promise<void>;
   };
 

@@ -30,8 +30,8 @@ export type AuthRequirement =
   /** The role root. */
   | "root"
   /**
-   * The role root; without a majority, by this member's own state. The call concerns only this member, and may be
-   * needed to rescue its data.
+   * The root role, checked against this member's local state if there is no quorum. The call concerns only this member,
+   * and may be needed to rescue its data.
    */
   | "root of this member";
 
@@ -74,7 +74,7 @@ export const METHODS: readonly MethodProperties[] = [
     txn: { auth: "user", retry: "write", servedDuring: [] },
     compact: { auth: "user", retry: "write", servedDuring: [] },
   }),
-  // Each watcher is checked when it is created, and a refusal is a response on the stream.
+  // Each watcher is checked when it is created, and a rejection is sent as a response on the stream.
   ...rowsOf(Watch, { watch: { auth: "nothing", retry: "watch", servedDuring: [] } }),
   ...rowsOf(Lease, {
     leaseGrant: { auth: "user", retry: "write", servedDuring: [] },

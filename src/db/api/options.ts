@@ -6,24 +6,21 @@ import type { ApiHost } from "./host.ts";
 
 /** Limits and intervals; etcd's values by default. Durations in ms. */
 export interface ApiOptions {
-  /** Requests that would make a longer entry in the log are refused (--max-request-bytes). */
+  /** Requests that would produce a larger log entry are rejected (--max-request-bytes). */
   readonly requestBytesMax: number;
-  /** Operations in each list of a transaction (--max-txn-ops). */
+  /** The maximum number of operations in each list of a transaction (--max-txn-ops). */
   readonly txnOperationsMax: number;
-  /** Shorter leases get this TTL: see leaseTtlSecondsMin. */
+  /** The minimum lease TTL. Shorter TTLs are raised to this value; see the function leaseTtlSecondsMin. */
   readonly leaseTtlSecondsMin: number;
-  /**
-   * How often a watcher that asked for it, and received nothing else, is notified of its progress
-   * (--watch-progress-notify-interval).
-   */
+  /** The interval of progress notifications for idle watchers that request them (--watch-progress-notify-interval). */
   readonly progressNotifyMs: number;
   /** Streams that require a leader end after this long without one. */
   readonly streamsWithoutLeaderMs: number;
   /** The cost of password hashes (--bcrypt-cost). Each increment doubles the time of a hash. */
   readonly bcryptCost: number;
-  /** Undefined: tokens are signed with the cluster's token key (tokens.ts). */
+  /** JWT settings. If undefined, tokens are signed with the cluster's token key instead (tokens.ts). */
   readonly jwt?: JwtOptions | undefined;
-  /** Undefined: those tokens don't expire. */
+  /** Idle expiry for non-JWT tokens. If undefined, they never expire. */
   readonly tokenExpiry?: TokenExpiry | undefined;
 }
 

@@ -4,7 +4,7 @@ import type { Steps } from "../../base/index.ts";
 import { systemClock } from "../adapters/index.ts";
 import { Scheduler } from "./scheduler.ts";
 
-/** Work of one step that takes longer than all small work of a turn may. */
+/** A single step that exceeds the scheduler's time budget for one event loop iteration. */
 // biome-ignore lint/correctness/useYield: it is done in one step
 function* longStep(name: string): Steps<string> {
   for (const from = performance.now(); performance.now() - from < 11; );

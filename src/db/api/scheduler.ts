@@ -10,14 +10,17 @@ import type { Call } from "./service.ts";
 
 /** The time that all pending work together may use in one turn of the event loop. */
 const SLICE_MS = 5;
-/** Some work just waits for a later turn. It would spin for the whole slice, or forever on a simulated clock. */
+/**
+ * Limits the steps per slice. Work that polls for a later event would otherwise spin for the whole slice, or forever on
+ * a simulated clock.
+ */
 const SLICE_STEPS_MAX = 1000;
-/** The time for first steps in one turn. Each is short, but thousands of requests may arrive together. */
+/** The time budget for first steps per event loop iteration. Each is short, but thousands may arrive together. */
 const FIRST_STEPS_MS = 10;
 
 export class Scheduler {
   private readonly clock: Clock;
-  /** The end of this turn's time for first steps; undefined: none has run in this turn. */
+  /** When this iteration's budget for first steps runs out. Undefined until a first step runs in this iteration. */
   private firstStepsUntil: number | undefined;
   /** Each function runs one step of its work, and returns whether that was the last. */
   private readonly pending: (() => boolean)[] = [];
@@ -62,7 +65,7 @@ export class Scheduler {
         try {
           if (isCancelled) {
             steps.return(undefined as Result); // runs its `finally` blocks; the value is unused
-            // The only steps of a write are those that encode its answer.
+            // The only steps of a write are those that encode its response.
             reject(new LateError("cancelled", "the client cancelled the request", { write: "applied" }));
             return true;
           }

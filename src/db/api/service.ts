@@ -17,9 +17,12 @@ import type { CompactionUrgency } from "./member.ts";
 
 /** A call, as its handler sees it. */
 export interface Call {
-  /** Bytes of the request on the wire; of the first one if there are several. */
+  /** The size of the request on the wire. For a stream, the size of its first request. */
   readonly requestBytes: number;
-  /** The authenticated user; undefined: anonymous, or authentication is off. Commands carry it, and reads check it. */
+  /**
+   * The authenticated user, or undefined if the caller is anonymous or authentication is disabled. Commands carry the
+   * principal, and reads check it.
+   */
   principal?: Principal | undefined;
   /** The client's address and port, for the logs. */
   readonly client?: string | undefined;
@@ -28,8 +31,8 @@ export interface Call {
   /** The first value of a header, by its lower-case name. */
   metadata(name: string): string | undefined;
   /**
-   * Calls `listener` once: when the client cancels, its deadline passes, or the connection is lost; immediately if it
-   * has happened.
+   * Calls `listener` once when the client cancels, the deadline expires, or the connection is lost. If that has already
+   * happened, calls it immediately.
    */
   onCancel(listener: () => void): void;
 }
@@ -115,7 +118,10 @@ export type Answer<Response> = Response | Encoded;
 
 /** The response stream of a streaming method. */
 export interface Responses<Response> {
-  /** False: the client lags, and the handler should await `drain`. `send` still works, but buffers without limit. */
+  /**
+   * False while the client is behind; the handler should then await `drain`. `send` still works, but buffers without
+   * limit.
+   */
   readonly writable: boolean;
   send(response: Answer<Response>): void;
   sendSeries(series: PreparedSeries<Response>): void;
@@ -181,7 +187,7 @@ export type BoundMethod =
   | (AnyMethod & { readonly kind: "server_stream"; readonly handle: ServerStreaming<Shape, Init> })
   | (AnyMethod & { readonly kind: "bidi_stream"; readonly handle: Streaming<Shape, Init> });
 
-/** Binds a service to its handlers. `repeatable`: see BoundMethod.isRepeatable. */
+/** Binds a service to its handlers. For `repeatable`, see BoundMethod.isRepeatable. */
 export function bind<Service extends DescService>(
   service: Service,
   handlers: Handlers<Service>,
@@ -193,7 +199,7 @@ export function bind<Service extends DescService>(
   });
 }
 
-/** The only place that trusts types: `handle` must fit the method, which `Handlers` checks for a service. */
+/** Binds one method with an unchecked cast. `handle` must match the method; `bind` enforces that with `Handlers`. */
 export function boundMethod(
   method: DescMethod,
   { handle, isRepeatable }: { readonly handle: unknown; readonly isRepeatable: boolean },

@@ -1,5 +1,4 @@
-// The API of a member that is still starting. Its calls wait during an ordinary start, and are refused during a long
-// one.
+// The API of a member that is still starting. Calls wait during a normal startup, and are rejected during a long one.
 import { assert } from "../../base/index.ts";
 import { clientProfileOf } from "./client-profile.ts";
 import { METHODS, type MethodProperties } from "./methods.ts";
@@ -9,10 +8,10 @@ import { healthService } from "./services/health-service.ts";
 import { tooWide } from "./wide-requests.ts";
 
 export class Startup {
-  /** By path. Placeholders until `finish`, then the member's methods: connections outlast the start. */
+  /** The methods by path. `finish` replaces the placeholders in place, so that open connections keep working. */
   readonly methods = new Map<string, BoundMethod>();
   private readonly waitIsOver = Promise.withResolvers<void>();
-  /** Defined while calls are refused. */
+  /** Defined while calls are rejected. */
   private reason: string | undefined;
 
   constructor() {
@@ -30,7 +29,7 @@ export class Startup {
     for (const probe of healthService()) this.methods.set(probe.path, { ...probe, checkCaller: refuseWide });
   }
 
-  /** Refuses the waiting calls, and all further ones until `finish`. */
+  /** Rejects the waiting calls, and all further ones until `finish`. */
   refuse(reason: string): void {
     this.reason = reason;
     this.waitIsOver.resolve();
@@ -43,7 +42,7 @@ export class Startup {
     this.waitIsOver.resolve();
   }
 
-  /** The member's method for a call to a placeholder. Rejects with RpcError: the call was not executed. */
+  /** Waits for startup and returns the real method. If this rejects with RpcError, the call was not executed. */
   private async started(placeholder: BoundMethod, properties: MethodProperties, call: Call): Promise<BoundMethod> {
     await unlessCancelled(call, this.waitIsOver.promise);
     if (this.reason !== undefined) throw failoverError(clientProfileOf(call), properties, { reason: this.reason });

@@ -5,7 +5,7 @@
  * So it is the newest 3.5 release whose fixes hold here, each with a test (fixes-of-etcd.test.ts).
  */
 export const ETCD_VERSION = "3.5.33";
-/** The cluster version that belongs to it. */
+/** The etcd cluster version that corresponds to ETCD_VERSION. */
 export const CLUSTER_VERSION = "3.5.0";
 /** The version of etcd's storage format. */
 export const STORAGE_VERSION = "3.5.0";

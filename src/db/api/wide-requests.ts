@@ -5,12 +5,12 @@
 // nothing and stops at the limit. A wide request is decoded only after its caller has passed BoundMethod.checkCaller.
 import { RpcError } from "../../protocol/etcd/index.ts";
 
-/** Fields and list elements, at all levels together. Decoding that many takes about a millisecond. */
+/** A request is wide above this many fields and list elements in total. They take about 1 ms to decode. */
 export const NARROW_FIELDS_MAX = 1000;
 
 /**
- * For a method that needs no user. etcd's text for a call without a token, "user name is empty", would mislead the
- * caller of Authenticate.
+ * Returns the error for an anonymous wide request to a method that otherwise needs no authentication. etcd's text for a
+ * call without a token, "user name is empty", would mislead the caller of Authenticate.
  */
 export function tooWide(): RpcError {
   const text = `request has more than ${NARROW_FIELDS_MAX} fields, which only users may send; sign in first`;

@@ -11,7 +11,7 @@ import { bind } from "../service.ts";
 import { execute } from "../services/execute.ts";
 import { type AccessEvent, recorded } from "./access-log.ts";
 
-/** The event of one call, whose handler fails with `error` or succeeds. */
+/** Makes one call and returns its access log event. The handler fails with `error`, if one is given. */
 async function eventOf(service: DescService, name: string, request: object, error?: RpcError): Promise<AccessEvent> {
   const handle = async () => (error === undefined ? {} : Promise.reject(error));
   const events: AccessEvent[] = [];

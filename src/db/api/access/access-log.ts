@@ -10,18 +10,18 @@ import type { BoundMethod, Call } from "../service.ts";
 import { hasWrite, summaryOf } from "./request-summary.ts";
 
 export interface AccessEvent {
-  /** "KV/Put", or the path of a route. */
+  /** The method name, such as "KV/Put", or the path of an HTTP route. */
   readonly call: string;
-  /** Undefined: no user signed in, or authentication is off. */
+  /** The authenticated user. Undefined for an anonymous call, or if authentication is disabled. */
   readonly user: string | undefined;
-  /** Address and port. */
+  /** The client's address and port. */
   readonly client: string | undefined;
-  /** "indeterminate": the write may or may not have been applied. */
+  /** "indeterminate" means that the write may or may not have been applied. */
   readonly outcome: "ok" | "indeterminate" | RpcCode | "internal";
   readonly ms: number;
-  /** See request-summary.ts. Undefined: the request was refused before it was decoded, or is a GET. */
+  /** See request-summary.ts. Undefined for a GET, and for a request that was rejected before it was decoded. */
   readonly request: object | undefined;
-  /** The call may have changed something, so its line takes precedence when the log is slow. */
+  /** Whether the call may have changed data. Such events have priority when the log cannot keep up. */
   readonly isWrite: boolean;
 }
 
@@ -49,7 +49,7 @@ const READS: ReadonlySet<string> = new Set([
   "Health/Watch",
 ]);
 
-/** The outcomes of callers without a user or a permission. Their lines must not crowd out those of writes. */
+/** The outcomes of unauthenticated or unauthorized calls. These events must not displace writes from the log. */
 const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
 
 /** Maps a watcher's cancel reason to a code, by substring. Any other reason is an invalid argument. */
@@ -59,7 +59,7 @@ const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
   ["has been compacted", "out-of-range"],
 ];
 
-/** Wraps a method so that each call is recorded. Lease renewals are not. */
+/** Wraps a method so that each call, except for lease renewals, is recorded in the access log. */
 export function recorded(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
   const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
   const note: Note = (call, { request, startedAt, error }) => {
@@ -79,7 +79,7 @@ export function recorded(method: BoundMethod, clock: Clock, record: (event: Acce
   return withRefusedCallers(withCalls(method, clock, note), clock, note);
 }
 
-/** The event of a GET outside the API that reads keys. */
+/** Returns the event for a GET request that reads keys through an HTTP route outside the etcd API. */
 export function routeEvent(
   path: string,
   { socket }: HttpRequest,
@@ -104,7 +104,7 @@ function rounded(ms: number): number {
 
 type Note = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
 
-/** A call that fails `checkCaller` never reaches the handler. */
+/** Records calls that fail `checkCaller`, which never reach the handler. */
 function withRefusedCallers(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
   const checkCaller = async (call: Call): Promise<void> => {
     const startedAt = clock.now();
@@ -141,8 +141,8 @@ function withCalls(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
 }
 
 /**
- * Responses to create requests come in request order. If the stream fails, its unanswered requests are recorded with
- * that error.
+ * Records one event for each watcher on a Watch stream. Responses to create requests arrive in request order. If the
+ * stream fails, its pending requests are recorded with the stream's error.
  */
 function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, clock: Clock, note: Note): BoundMethod {
   const handle: typeof method.handle = async (requests, responses, call) => {
@@ -180,7 +180,7 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, cl
   return { ...method, handle };
 }
 
-/** A refused watcher has no gRPC status: the client receives the reason as text within a response. */
+/** Converts a watcher's cancel reason to an error. A rejected watcher has no gRPC status, only this text. */
 function refusalOfWatcher(reason = ""): RpcError | undefined {
   if (reason === "") return undefined;
   const code = WATCHER_REFUSALS.find(([text]) => reason.includes(text))?.[1] ?? "invalid-argument";

@@ -1,8 +1,8 @@
-// Authorization: the check of each call against its requirement (methods.ts), once authentication is on.
+// Checks each call against its method's authorization requirement (methods.ts) when authentication is enabled.
 //
-// Users can change during every `await`: root may revoke ann's role while her Range waits for a read index. So the
-// check before a handler only keeps strangers out. A command is checked again when it is applied. A handler that reads
-// calls `requirePermission` or `requireAuth` in the same turn in which it reads.
+// Users can change during every `await`: root may revoke ann's role while her Range waits for a read index. The check
+// before a handler is therefore only a first filter. A command is checked again when it is applied, and a read handler
+// calls `requirePermission` or `requireAuth` in the same event loop iteration as the read.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { Health } from "../../../protocol/etcd/proto/index.ts";
@@ -66,9 +66,9 @@ export function requireAuth(member: Member, caller: Caller, requirement: AuthReq
 }
 
 /**
- * Checks one request on a stream, such as a new watcher; undefined: it is permitted. The token is verified again,
- * because it may have expired since the stream began. A permission in this member's own state is enough, so a watch
- * needs no majority.
+ * Authorizes one request on a stream, such as a new watcher. Returns undefined if the request is permitted. The token
+ * is verified again, because it may have expired since the stream was opened. A permission in this member's local state
+ * is sufficient, so a watch needs no quorum.
  */
 export async function refusalOnStream(
   call: Call,
@@ -89,7 +89,7 @@ export function authorized(method: BoundMethod, options: CallerOptions): BoundMe
   const requirement = propertiesOf(method)?.auth;
   // Denied even without users, so that the first call of a new service reveals its missing entry.
   if (requirement === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
-  const isProbe = method.service === Health.typeName; // answered in every state of the member
+  const isProbe = method.service === Health.typeName; // served in every state of the member
   const checkCaller = (call: Call): Promise<void> => authorizeWide(call, requirement, options);
   return { ...(isProbe ? method : requiring(method, requirement, options)), checkCaller };
 }
@@ -101,7 +101,7 @@ function requiring(method: BoundMethod, requirement: AuthRequirement, options: C
   const isUnchecked = (): boolean => requirement !== "root of this member" && isOpen(member);
   switch (method.kind) {
     case "unary": {
-      // Without users this costs nothing: the handler runs in the same turn.
+      // Fast path: if there are no users, the handler runs synchronously.
       const handle: typeof method.handle = (request, call) =>
         isUnchecked()
           ? method.handle(request, call)
@@ -138,21 +138,24 @@ export async function requireUser(
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
   if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.principal);
-  // Without a leader, `linearize` would only delay the refusal until its timeout.
+  // Without a leader, `linearize` would only delay the rejection until its timeout.
   const principal = await identify(call, options);
   const refusal = member.auth.refusalOf(principal, []);
   if (refusal !== undefined) throw authError(refusal);
   return principal;
 }
 
-/** Whether calls need no check. Once there are users, authentication may be on before this member has applied that. */
+/**
+ * Whether calls can skip authorization. Once users exist, the cluster may have enabled authentication in an entry that
+ * this member has not applied yet.
+ */
 function isOpen({ isCatchingUp, auth }: Member): boolean {
   return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
 }
 
 async function authorize(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   const { member } = options;
-  // Wide requests and requests outside the API have not passed admission control.
+  // Wide requests (those with very many fields) and requests outside the API have not passed admission control.
   if (member.isCatchingUp) await unlessCancelled(call, member.awaitCatchUp());
   if (member.isCatchingUp) throw firstCatchUpError(clientProfileOf(call), { hasLeader: member.leader !== 0n });
   // Only root's calls need the latest state here. All others are checked again where they read or write.
@@ -165,7 +168,7 @@ async function authorize(call: Call, requirement: AuthRequirement, options: Call
   if (refusal !== undefined) throw authError(refusal);
 }
 
-/** See BoundMethod.checkCaller. Even a method that needs no user needs one for a wide request. */
+/** Implements BoundMethod.checkCaller. A wide request requires authentication even if its method does not. */
 async function authorizeWide(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   if (isOpen(options.member)) return;
   if (requirement !== "nothing") return authorize(call, requirement, options);
@@ -174,7 +177,10 @@ async function authorizeWide(call: Call, requirement: AuthRequirement, options: 
   });
 }
 
-/** Confirms a refusal against the latest state: this member may not have applied the user or the permission yet. */
+/**
+ * Runs `check`, and repeats it against the latest state if it fails, because this member may not have applied the user
+ * or the permission yet.
+ */
 async function confirmed(
   member: Member,
   check: () => Promise<AuthRefusal | undefined>,
@@ -192,7 +198,7 @@ function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: Aut
     : auth.refusalUnlessRoot(principal);
 }
 
-/** Gives up when there is no leader, so that a member can be backed up without a majority. */
+/** Waits for the latest state unless there is no leader, so that a member can be backed up without a quorum. */
 async function linearizeIfPossible(member: Member): Promise<void> {
   if (member.leader === 0n) return;
   const lost = Promise.withResolvers<void>();

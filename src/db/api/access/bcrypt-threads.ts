@@ -22,7 +22,7 @@ const IDLE_MS_MAX = 30_000;
  */
 const RESOURCE_LIMITS = { codeRangeSizeMb: 16 };
 
-/** A thread's whole program. As text, it needs no file of its own in a bundle. */
+/** The worker's source code. It is a string so that a bundle needs no separate worker file. */
 const PROGRAM = `
   const { parentPort, workerData: library } = process.getBuiltinModule("node:worker_threads");
   const bcrypt = process.getBuiltinModule("node:module").createRequire(library)(library);
@@ -36,22 +36,23 @@ interface IdleThread {
   readonly exit: NodeJS.Timeout;
 }
 
-/** The library in this thread, and the permit for its one task in libuv's pool. */
+/** The fallback: bcrypt loaded in the main thread, and a semaphore that limits it to one task in libuv's pool. */
 let reserve: { readonly library: typeof bcrypt; readonly pool: Semaphore } | undefined;
 
 /**
- * For a member that may outlive its package, as when a deployment deletes old releases. A new thread can't load the
- * library then, so this one loads it now. Never throws: a member without users needs no bcrypt.
+ * Preloads bcrypt in the main thread as a fallback. A member may outlive its package, for example when a deployment
+ * deletes old releases, and a new worker can then no longer load the library. Never throws, because a member without
+ * users does not need bcrypt.
  */
 export function reserveBcrypt(): void {
   try {
     reserve ??= { library: createRequire(import.meta.url)("@node-rs/bcrypt"), pool: new Semaphore({ permits: 1 }) };
   } catch {
-    // The first hash reports it.
+    // The first attempt to hash a password reports the error.
   }
 }
 
-/** Rejects with `error` if there is no reserve. */
+/** Calls `use` with the preloaded library. Rejects with `error` if the library was not preloaded. */
 function useReserve<Result>(error: unknown, use: (library: typeof bcrypt) => Promise<Result>): Promise<Result> {
   if (reserve === undefined) return Promise.reject(error);
   const { library, pool } = reserve;

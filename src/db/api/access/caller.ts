@@ -20,8 +20,8 @@ export interface CallerOptions extends Pick<ApiOptions, "jwt" | "tokenExpiry"> {
 export const INVALID_TOKEN: Principal = { name: "", since: 1 };
 
 /**
- * Verifies the caller's token or looks up its certificate; undefined: it has neither. A stale principal is detected
- * later, with the permission.
+ * Verifies the caller's token or looks up the user of its certificate. Returns undefined if the caller has neither. A
+ * stale principal is detected later, by the permission check.
  */
 export async function identify(caller: Caller, options: CallerOptions): Promise<Principal | undefined> {
   const { member, host, jwt, tokenExpiry } = options;
@@ -35,9 +35,9 @@ export async function identify(caller: Caller, options: CallerOptions): Promise<
 }
 
 /**
- * The principal of a call that may have begun before the users changed. A token's principal stays as it was, and may
- * become stale. A certificate's is looked up again: it survives a new password and a new token key, and may be older
- * than its user.
+ * Returns the current principal of a call that may have started before the users changed. A principal from a token is
+ * returned unchanged, and may be stale. A principal from a certificate is looked up again, because a certificate stays
+ * valid after a password or token key change, and may predate its user.
  */
 export function currentPrincipal(caller: Caller, auth: AuthReader): Principal | undefined {
   const { principal } = caller;

@@ -27,7 +27,7 @@ export const JWT_ALGORITHMS = [
 export interface JwtOptions {
   readonly algorithm: string;
   readonly ttlSeconds: number;
-  /** Undefined: this member verifies tokens, but issues none. */
+  /** Undefined if this member only verifies tokens and cannot issue them. */
   readonly signingKey: KeyObject | undefined;
   readonly verifyingKey: KeyObject;
 }
@@ -89,7 +89,7 @@ function describe({ asymmetricKeyType: type, asymmetricKeyDetails: details, symm
   return details?.namedCurve === undefined ? type : `EC on ${details.namedCurve}`;
 }
 
-/** A token for a user whose password was verified. */
+/** Issues a token for a user whose password has been verified. */
 export async function issueJwt(
   { name }: Pick<User, "name">,
   { revision, tokenKey }: Pick<AuthReader, "revision" | "tokenKey">,
@@ -106,7 +106,10 @@ export async function issueJwt(
   return poolShare.run(() => token.sign(signingKey));
 }
 
-/** The user of a token; undefined if it is invalid, from another cluster, or older than the user's password. */
+/**
+ * Returns the token's user, or undefined if the token is invalid, from another cluster, or older than the user's
+ * password.
+ */
 export async function verifyJwt(
   token: string,
   auth: Pick<AuthReader, "user" | "tokenKey">,
@@ -129,8 +132,8 @@ export async function verifyJwt(
 }
 
 /**
- * Derived from the token key, which is unique to a cluster. It gets one when authentication is turned on or, after a
- * restore, at the first sign-in.
+ * Derives the cluster claim from the token key, which is unique to a cluster. The key is created when authentication is
+ * enabled or, after a restore, at the first sign-in.
  */
 function clusterClaim(tokenKey: Uint8Array): string {
   return createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);

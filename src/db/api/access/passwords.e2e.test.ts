@@ -6,7 +6,7 @@ import { Passwords } from "./passwords.ts";
 
 const CONCURRENCY = 2;
 
-/** Passwords whose bcrypt lists what it was asked to verify. Each user's password is "right". */
+/** Creates a Passwords instance whose fake hasher records each verification. Every user's password is "right". */
 function countedPasswords(clock = systemClock) {
   const verified: string[] = [];
   const hasher = {

@@ -17,7 +17,7 @@ import { type PendingSignIn, SignInQueue } from "./sign-in-queue.ts";
 
 /** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
-/** The characters of a hash after its version and its cost. */
+/** The number of characters in a hash after the version and the cost. */
 const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
@@ -162,7 +162,7 @@ export function givenHash(hashedPassword: string): string {
   throw new RpcError("invalid-argument", "etcdserver: hashedPassword is not a bcrypt hash in base64");
 }
 
-/** 0 if there is no hash. */
+/** Returns the bcrypt cost of a hash, or 0 if there is no hash. */
 function costOf(passwordHash = ""): number {
   return Number(/^\$2\w?\$(\d\d)\$/.exec(passwordHash)?.[1] ?? 0);
 }

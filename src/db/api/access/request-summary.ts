@@ -50,7 +50,10 @@ interface Budget {
   elements: number;
 }
 
-/** `isComplete`: every operation is listed, at any depth. Otherwise a list may end with `{"omitted": count}`. */
+/**
+ * Summarizes a request. With `isComplete`, every operation is listed, at any depth. Otherwise a list may end with
+ * `{"omitted": count}`.
+ */
 export function summaryOf(request: object, { isComplete }: { readonly isComplete: boolean }): object {
   return messageSummary(request, { elements: isComplete ? Number.POSITIVE_INFINITY : LISTED_MAX });
 }
@@ -72,7 +75,7 @@ function messageSummary(message: object, budget: Budget): object {
       summary[name] = fieldSummary(field, budget);
   }
   if (!("ttlSeconds" in summary || "barrableTtlSeconds" in summary)) return summary;
-  // The key may keep the lease that it has, so that this id never exists.
+  // The key may keep its existing lease, in which case no lease with this ID is ever created.
   const { lease: offeredLease, barrableTtlSeconds, ttlSeconds = barrableTtlSeconds, ...others } = summary;
   return { ...others, ttlSeconds, offeredLease };
 }
@@ -92,10 +95,10 @@ function listSummary(list: readonly unknown[], budget: Budget): readonly unknown
   return listed.length === list.length ? summaries : [...summaries, { omitted: list.length - listed.length }];
 }
 
-/** The digest distinguishes long keys with the same prefix. */
+/** Truncates long text, and adds a digest to distinguish long keys with the same prefix. */
 function textSummary(bytes: Buffer): unknown {
   if (bytes.length <= TEXT_BYTES_MAX) return textOrBase64(bytes);
-  // The decoder holds back a character that the cut has split.
+  // StringDecoder omits a multi-byte character that the truncation has split.
   const prefix = isUtf8(bytes)
     ? new StringDecoder().write(bytes.subarray(0, TEXT_BYTES_MAX))
     : textOrBase64(bytes.subarray(0, TEXT_BYTES_MAX));

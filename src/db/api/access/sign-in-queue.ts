@@ -82,7 +82,7 @@ function largestGroup<Attempt extends PendingSignIn>(attempts: readonly Attempt[
   return groupsOf(attempts, trait).sort((one, other) => other.length - one.length)[0] ?? [];
 }
 
-/** In the order of their first attempts. */
+/** Groups attempts by `trait`. The groups are ordered by their first attempt. */
 function groupsOf<Attempt extends PendingSignIn>(attempts: readonly Attempt[], trait: Trait): Attempt[][] {
   return [...Map.groupBy(attempts, (attempt) => attempt[trait]).values()];
 }

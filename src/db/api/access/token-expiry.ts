@@ -15,7 +15,7 @@ export class TokenExpiry {
     this.ttlMs = ttlMs;
   }
 
-  /** Records a use of the token. False: it has expired. */
+  /** Records a use of the token. Returns false if the token has expired. */
   use(token: string, { issuedMs, nowMs }: { readonly issuedMs: number; readonly nowMs: number }): boolean {
     if (this.isOver(this.sweptMs, nowMs)) this.sweep(nowMs);
     if (this.isOver(this.usedMs.get(token) ?? issuedMs, nowMs)) return false;

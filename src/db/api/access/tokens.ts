@@ -16,15 +16,15 @@ import type { TokenExpiry } from "./token-expiry.ts";
 type SignedIn = Exclude<Principal, "cluster">;
 type Issuer = Pick<Member, "auth" | "clusterVersion">;
 
-/** Members of an earlier cluster version refuse tokens that have a time. */
+/** The first cluster version whose members accept tokens with a timestamp. */
 const DATED_VERSION = 4;
 const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
 
-/** Each call is checked, and Node takes several times as long with a key in plain bytes. */
+/** Caches key objects. Every call verifies a token, and Node's HMAC is several times slower with a raw key. */
 const secrets = new WeakMap<Uint8Array, KeyObject>();
 
-/** A token for a user whose password was verified. */
+/** Issues a token for a user whose password has been verified. */
 export function issueToken(
   { name, since }: Pick<User, "name" | "since">,
   { auth, clusterVersion }: Issuer,
@@ -39,8 +39,8 @@ export function issueToken(
 }
 
 /**
- * The user of a token; undefined if this cluster has not signed it, or if it has expired. The call counts as a use of
- * the token.
+ * Returns the token's user, or undefined if the token has expired or was not signed by this cluster. The call counts as
+ * a use of the token.
  */
 export function verifyToken(
   token: string,
@@ -51,8 +51,8 @@ export function verifyToken(
   const [, claim = "", since = "", name = "", issued, given = ""] = TOKEN.exec(token) ?? [];
   if (tokenKey.length === 0 || !isEqual(given, signature(claim, tokenKey))) return undefined;
   if (expiry !== undefined) {
-    // A token without a time counts as new while the cluster issues such tokens. Afterwards it lasts as long as it
-    // stays in use.
+    // A token without a timestamp counts as newly issued while the cluster still issues such tokens. After the upgrade,
+    // the token remains valid only while it stays in use.
     const undatedMs = issuer.clusterVersion >= DATED_VERSION ? Number.NEGATIVE_INFINITY : nowMs;
     if (!expiry.use(token, { issuedMs: issued === undefined ? undatedMs : Number(issued), nowMs })) return undefined;
   }

@@ -69,17 +69,20 @@ const PATHS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** From "/v3/kv/put" to "/etcdserverpb.KV/Put". */
+/** Maps HTTP paths such as "/v3/kv/put" to gRPC paths such as "/etcdserverpb.KV/Put". */
 export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map(
   Object.entries(PATHS).flatMap(([service, paths]) =>
     Object.entries(paths).map(([path, method]) => [ROOT + path, `/${service}/${method}`] as const),
   ),
 );
 
-/** Older clients use "/v3beta/kv/put". etcd still answers them. */
+/** Older clients use "/v3beta/kv/put". etcd still accepts that prefix. */
 export const GATEWAY_PREFIXES: readonly string[] = [ROOT, "/v3beta"];
 
-/** The URL's path under "/v3"; undefined if it isn't the gateway's. The URL may be absolute (RFC 9112 §3.2.2). */
+/**
+ * Returns the URL's path with the prefix normalized to "/v3", or undefined if it is not a gateway path. The URL may be
+ * absolute (RFC 9112 §3.2.2).
+ */
 export function gatewayPathOf(url: string): string | undefined {
   const path = url.replace(/^https?:\/\/[^/?]*/i, "").replace(/\?.*$/s, "");
   const prefix = GATEWAY_PREFIXES.find((known) => path.startsWith(`${known}/`));

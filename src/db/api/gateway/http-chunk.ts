@@ -5,7 +5,7 @@
 import { ServerResponse } from "node:http";
 import type { HttpResponse } from "../http/http-exchange.ts";
 
-/** Whether the response has chunks. Those over HTTP/1.0, HTTP/2 and WebSocket don't. Its headers must be sent. */
+/** Whether the response uses chunked encoding, which only HTTP/1.1 does. Call this after sending the headers. */
 export function isChunked(response: HttpResponse): response is ServerResponse {
   return response instanceof ServerResponse && response.chunkedEncoding;
 }

@@ -9,7 +9,7 @@ import { createApiHost } from "../host.ts";
 import { Encoded } from "../service.ts";
 import { JsonCall } from "./json-call.ts";
 
-/** A socket whose peer takes everything at once. */
+/** A socket that completes every write immediately. */
 class EagerSocket extends Socket {
   override _write(_chunk: unknown, _encoding: string, done: () => void): void {
     done();

@@ -33,7 +33,7 @@ const JSON_FACTOR = 2;
 /** A shorter text can't exceed the size limit, so its message isn't encoded to measure it. */
 const SMALL_CHARACTERS_MAX = 262_144;
 
-/** The call, and its responses. */
+/** Implements a call and its response stream on top of an HTTP request and response. */
 export class JsonCall implements Call, Responses<Init> {
   private readonly request: HttpRequest;
   private readonly response: HttpResponse;
@@ -42,7 +42,7 @@ export class JsonCall implements Call, Responses<Init> {
   private cancelListeners: (() => void)[] = [];
   /** The last of the lines that are being written chunk by chunk. Further lines are queued behind it. */
   private writing: Promise<void> | undefined;
-  /** Taken at the start: a closed socket has no address. */
+  /** Captured in the constructor, because a closed socket has no address. */
   readonly client: string | undefined;
   isCancelled = false;
   requestBytes = 0;
@@ -59,8 +59,8 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   /**
-   * Runs `answer`. When the Grpc-Timeout header's time is over, it cancels the call and rejects; `answer` must then
-   * send nothing more.
+   * Runs `answer`. If the timeout in the Grpc-Timeout header expires first, cancels the call and rejects; `answer` must
+   * then send nothing more.
    */
   async withDeadline(answer: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
@@ -140,7 +140,10 @@ export class JsonCall implements Call, Responses<Init> {
     this.writing = writing;
   }
 
-  /** A line is one chunk of HTTP, which begins with its length. So `json` is generated twice, and never held whole. */
+  /**
+   * Writes a line as one HTTP chunk. A chunk starts with its length, so `json` is generated twice: once to measure it
+   * and once to write it. The whole text is never in memory.
+   */
   private async writeLine(
     json: () => Iterable<string>,
     { after }: { readonly after: Promise<void> | undefined },
@@ -179,7 +182,7 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   /**
-   * Writes a response, one chunk per turn. Otherwise a socket that accepts everything would block the event loop. Stops
+   * Writes a response, one chunk per event loop iteration, so that a fast client cannot block the event loop. Stops
    * when the call is cancelled. Rejects with RpcError if the client stalls; see Encoded for `compactionWait`.
    */
   async write(chunks: Iterable<string>, compactionWait?: () => CompactionWait): Promise<void> {
@@ -218,7 +221,7 @@ function* asLine(chunks: Iterable<string>): Generator<string, void, undefined> {
   yield "}\n";
 }
 
-/** The unhandled rejection stops the process. */
+/** Rethrows an AssertionError, so that the unhandled rejection stops the process. */
 function rethrowBug(error: unknown): void {
   if (error instanceof AssertionError) throw error;
 }
@@ -227,7 +230,7 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
   return new RpcError("resource-exhausted", `grpc: received message larger than max (${bytes} vs. ${bytesMax})`);
 }
 
-/** The whole body. Rejects with RpcError if it is too long, or if the client disconnects. */
+/** Reads the whole body. Rejects with RpcError if it is too long, or if the client disconnects. */
 export async function readBody(request: HttpRequest, messageBytesMax: number): Promise<string> {
   let text = "";
   try {
@@ -242,7 +245,7 @@ export async function readBody(request: HttpRequest, messageBytesMax: number): P
   }
 }
 
-/** The JSON objects of a body, one by one as they arrive. */
+/** Yields each JSON object of a request body as it arrives. */
 export async function* bodyObjects(
   request: HttpRequest,
   messageBytesMax: number,
@@ -254,7 +257,7 @@ export async function* bodyObjects(
       request.retain?.(splitter.rest.length);
       if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
     }
-    if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder refuses it, with the reason
+    if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder will report the syntax error
   } finally {
     request.retain?.(0);
   }

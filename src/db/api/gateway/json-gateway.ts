@@ -39,7 +39,7 @@ const HTTP_STATUSES: Readonly<Record<RpcCode, readonly [status: number, text: st
 export interface JsonGatewayOptions {
   readonly host: ApiHost;
   readonly messageBytesMax: number;
-  /** Open calls of all clients together; further ones wait. Default: no limit. */
+  /** The limit on concurrent calls across all clients. Further calls wait. Default: no limit. */
   readonly callsMax?: number | undefined;
   readonly observer?: ConnectionObserver | undefined;
 }
@@ -61,7 +61,7 @@ export class JsonGateway {
     this.calls = new Semaphore({ permits: options.callsMax ?? Number.POSITIVE_INFINITY });
   }
 
-  /** Undefined: the path isn't the gateway's. */
+  /** Serves a request, or returns undefined if its path does not belong to the gateway. */
   serve(request: HttpRequest, response: HttpResponse): Promise<void> | undefined {
     const path = gatewayPathOf(request.url ?? "");
     return path === undefined ? undefined : this.serveMethod(path, request, response);

@@ -4,9 +4,9 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRA
 
 /** Reads a text character by character. It doesn't validate: JSON.parse does. */
 class Scanner {
-  /** Opened objects and lists, and commas: about one for each value. */
+  /** The approximate number of values so far: the count of opening braces, opening brackets and commas. */
   values = 0;
-  /** Objects and lists that are open. */
+  /** The current nesting depth. */
   depth = 0;
   private isInString = false;
   private isEscaped = false;

@@ -43,7 +43,7 @@ test("nothing and null are a message without fields; what is no object is refuse
     assert.throws(() => fromJsonText(RangeRequestSchema, text), { code: "invalid-argument" });
 });
 
-/** The library is slow with bytes, and right. */
+/** Asserts that toJsonText matches the protobuf library's toJson, which is slower but serves as the reference. */
 function assertAsLibrary<Schema extends DescMessage>(schema: Schema, message: MessageInitShape<Schema>): void {
   const expected = toJson(schema, create(schema, message), { useProtoFieldName: true });
   assert.equal(toJsonText(schema, message), JSON.stringify(expected));

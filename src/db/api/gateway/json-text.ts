@@ -25,8 +25,8 @@ const NUMBER_CHARACTERS_MAX = 1000;
 const DEPTH_MAX = 700;
 
 /**
- * An empty text or `null` is an empty message. Unknown fields are ignored; unknown enum names are refused. Throws
- * RpcError.
+ * Decodes a JSON request. Empty input or `null` is an empty message. Unknown fields are ignored, but unknown enum names
+ * are rejected. Throws RpcError for invalid input.
  */
 export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
   if (isDeeper(text, DEPTH_MAX)) throw new RpcError("invalid-argument", `the JSON is nested deeper than ${DEPTH_MAX}`);

@@ -102,7 +102,7 @@ function tokenOf({ "sec-websocket-protocol": protocols = "", cookie = "" }: http
   return /(?:^|;)\s*token=([^;\s]+)/.exec(cookie)?.[1] ?? /^Bearer,\s*(.+?)\s*$/.exec(protocols)?.[1];
 }
 
-/** Sends each line as a message. The status and the headers of HTTP have no place in a WebSocket. */
+/** Sends each line as a WebSocket message. The HTTP status and headers are discarded. */
 class ResponseOverSocket extends Writable implements HttpResponse {
   private readonly socket: WebSocket;
   private line = "";

@@ -16,7 +16,7 @@ import { decodeRequest } from "./decode-request.ts";
 const KEY = [0x0a, 3, 0x66, 0x6f, 0x6f];
 const range = (...bytes: number[]) => decodeRequest(RangeRequestSchema, Uint8Array.from(bytes));
 
-/** With what Go's decoder says of each, as etcd 3.4.23 answered. */
+/** Malformed requests, each with the error text that etcd 3.4.23 returned for it. */
 const REFUSED: readonly (readonly [what: string, bytes: readonly number[], text: string])[] = [
   ["a key as a number", [0x08, 5], "proto: wrong wireType = 0 for field Key"],
   ["a key of eight bytes", [0x09, 0, 0, 0, 0, 0, 0, 0, 0], "proto: wrong wireType = 1 for field Key"],

@@ -145,7 +145,7 @@ class WireCheck {
     return this.at + length;
   }
 
-  /** Exact up to 53 bits; larger numbers are only known to be larger. */
+  /** Reads a varint. Values above 2^53 lose precision. */
   private varint(end: number): number {
     let value = 0;
     let unit = 1;

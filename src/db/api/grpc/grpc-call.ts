@@ -45,12 +45,12 @@ export interface GrpcCallOptions {
   readonly connection: CallConnection;
 }
 
-/** The connection, as its calls see it. */
+/** The connection operations that a call needs. */
 export interface CallConnection {
   readonly host: ApiHost;
   /** Adjusts the memory counted for unfinished requests. */
   held(change: number): void;
-  /** A stream has queued data, which counts as unread. */
+  /** Reports that a stream has queued response data, which counts towards the unread limit. */
   answered(): void;
   /** Whether the client has too many unread responses, so that reads must wait. */
   isOverUnreadLimit(): boolean;
@@ -220,7 +220,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  /** Decodes each message when the handler asks for it, so none is decoded for a caller that is refused. */
+  /** Decodes each message when the handler asks for it, so none is decoded for a caller that is rejected. */
   private async *decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
     const { scheduler } = this.connection.host;
     for await (const message of messages) {
@@ -258,14 +258,14 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  /** Reads are deferred while the client has too much unread. Its writes are still executed and acknowledged. */
+  /** Defers a read while the client has too many unread responses, and returns whether it did. Writes never wait. */
   private isDeferred(message: Uint8Array): boolean {
     if (!this.method.isRepeatable || !this.connection.isOverUnreadLimit()) return false;
     this.connection.whenUnderLimit(() => this.answer(message));
     return true;
   }
 
-  /** Responds in the same turn if the handler does, without allocating a promise. */
+  /** Responds synchronously if the handler returns synchronously, without allocating a promise. */
   private answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
     try {
       const response = handle();
@@ -400,7 +400,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 }
 
-/** grpc-go's text. */
+/** Uses the same error text as grpc-go. */
 function tooLarge(bytes: number): RpcError {
   return new RpcError(
     "resource-exhausted",

@@ -16,8 +16,8 @@ export const RESPONSE_HEADERS = encodeHeaders(HEADERS);
 export const OK_TRAILERS = encodeHeaders([{ name: "grpc-status", value: "0" }]);
 
 /**
- * The trailers of a failed call; `whole`: a Trailers-Only response, without earlier headers. A long message is
- * truncated.
+ * Encodes the trailers of a failed call. Set `whole` for a Trailers-Only response, when no headers have been sent. A
+ * long message is truncated.
  */
 export function statusTrailers(
   status: number,

@@ -1,4 +1,4 @@
-// The routing of a gRPC request to its method.
+// Routes a gRPC request to its method.
 
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
@@ -11,13 +11,13 @@ import { isExpired, readRequestHeaders, readTimeout } from "./request-headers.ts
 
 export interface GrpcOptions {
   readonly host: ApiHost;
-  /** By "/package.Service/Method". */
+  /** Keyed by "/package.Service/Method". */
   readonly methods: ReadonlyMap<string, BoundMethod>;
   readonly messageBytesMax: number;
   readonly observer?: ConnectionObserver | undefined;
 }
 
-/** Undefined: the request isn't gRPC. */
+/** Starts a call on a new stream and returns its listener. Returns undefined if the request is not gRPC. */
 export function openCall(
   stream: ServerStream,
   { fields, connection }: { readonly fields: readonly HeaderField[]; readonly connection: CallConnection },
@@ -42,7 +42,7 @@ export function openCall(
   return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
 }
 
-/** Refuses a stream before its request is read. */
+/** Rejects a stream before its request is read. */
 function refused(stream: ServerStream, { status, message }: RpcError): StreamListener {
   const nothing = () => undefined;
   stream.sendTrailers(statusTrailers(status, message, { whole: true }));

@@ -6,13 +6,13 @@ export interface RequestHeaders {
   readonly path: string;
   /** The client's timeout, if it has one. See `readTimeout`. */
   readonly timeout: string | undefined;
-  /** The compression of its messages. */
+  /** The compression algorithm of the request's messages. */
   readonly encoding: string;
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 0.001, n: 0.000_001 };
 
-/** Undefined: this is not a gRPC request. */
+/** Parses the request headers. Returns undefined if this is not a gRPC request. */
 export function readRequestHeaders(fields: readonly HeaderField[]): RequestHeaders | undefined {
   let path: string | undefined;
   let timeout: string | undefined;
@@ -28,14 +28,14 @@ export function readRequestHeaders(fields: readonly HeaderField[]): RequestHeade
   return path !== undefined && isGrpc ? { path, timeout, encoding } : undefined;
 }
 
-/** In ms: "100m" is 100 milliseconds. Undefined: malformed. */
+/** Parses a grpc-timeout value, such as "100m", into milliseconds. Returns undefined if it is malformed. */
 export function readTimeout(text: string): number | undefined {
   const unit = UNIT_MS[text.slice(-1)];
   const digits = text.slice(0, -1);
   return unit !== undefined && /^\d{1,8}$/.test(digits) ? Number(digits) * unit : undefined;
 }
 
-/** Whether a call arrives with no time left, at most a microsecond. Its timer would fire only after it has executed. */
+/** Whether a call arrives with at most a microsecond left. A timer would not fire until after the call had run. */
 export function isExpired(timeoutMs: number | undefined): boolean {
   return timeoutMs !== undefined && timeoutMs <= 0.001;
 }

@@ -1,7 +1,7 @@
 // The encoded messages of a streaming call, in order of arrival, for a handler that reads them one by one.
 import { PREFIX_BYTES } from "../../../protocol/http2/index.ts";
 
-/** Queued bytes on the wire; a client that sends faster than it is served is refused. */
+/** The limit on queued bytes, as measured on the wire. A call that exceeds it fails. */
 const QUEUED_BYTES_MAX = 4_194_304;
 /** The approximate memory of an empty Uint8Array. */
 const MESSAGE_OVERHEAD_BYTES = 200;

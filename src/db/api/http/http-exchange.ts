@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import type { Readable, Writable } from "node:stream";
 import type { ClientSocket } from "../client-socket.ts";
 
-/** Its body is the stream. */
+/** An HTTP request. Read its body from the stream. */
 export interface HttpRequest extends Readable {
   readonly method?: string | undefined;
   /** The path and the query. */
@@ -17,7 +17,7 @@ export interface HttpRequest extends Readable {
   readonly retain?: (bytes: number) => void;
 }
 
-/** Its body is the stream. "close" before "finish" means that the client has disconnected. */
+/** An HTTP response. Write its body to the stream. "close" before "finish" means that the client disconnected. */
 export interface HttpResponse extends Writable {
   readonly headersSent: boolean;
   setHeader(name: string, value: number | string | readonly string[]): this;

@@ -6,9 +6,7 @@ import { text } from "node:stream/consumers";
 import test from "node:test";
 import { createHttpServer } from "./http-server.ts";
 
-/**
- * Gives the server its sockets; resolves with what a client that sends `bytes` receives until its connection is closed.
- */
+/** Sends `bytes` to the server on a new connection, and resolves with everything received until it closes. */
 async function answerTo(server: http.Server, bytes: string): Promise<string> {
   // Wait for the request, because a timeout that closes a socket with unread bytes would reset the connection.
   const listener = net.createServer((socket) => {

@@ -15,7 +15,7 @@ interface Upgrades {
 }
 
 export interface HttpServerOptions {
-  /** 0: the caller limits that time, and the server starts no timer. */
+  /** The timeout for request headers. With 0, the server starts no timer and the caller must enforce a timeout. */
   readonly headersMsMax?: number;
   /** An internal error has closed a connection. */
   readonly failed?: FailureReport | undefined;
@@ -32,9 +32,9 @@ export interface HttpServerOptions {
 const HAS_UPGRADES = isNodeSince(24, 9);
 
 /**
- * An HTTP server that doesn't listen: it receives sockets as "connection" events. An error in `serve` closes the
- * connection. Request bodies have no timeout, because a watch keeps its body open. Neither have idle connections, as in
- * etcd: a client may be about to use one.
+ * Creates an HTTP server that doesn't listen, but receives sockets as "connection" events. An error in `serve` closes
+ * the connection. Request bodies have no timeout, because a watch keeps its body open. As in etcd, idle connections
+ * have no timeout either, because a client may be about to reuse one.
  */
 export function createHttpServer(
   serve: Serve,
@@ -82,8 +82,8 @@ function hasBody({ headers }: http.IncomingMessage): boolean {
 }
 
 /**
- * A response after which the connection ends. Undefined: the client has pipelined the upgrade behind a request whose
- * response still has the socket.
+ * Creates a response that closes the connection when it finishes. Returns undefined if the client has pipelined the
+ * upgrade behind a request whose response still owns the socket.
  */
 function lastResponse(request: http.IncomingMessage, socket: Socket): http.ServerResponse | undefined {
   const response = new http.ServerResponse(request);

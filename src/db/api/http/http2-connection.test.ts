@@ -23,7 +23,7 @@ import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http2-connection.ts";
 
 const MESSAGE_BYTES_MAX = 100_000;
-/** What the calls of the present test have come to. */
+/** The events that the handlers have recorded during the current test. */
 let log: string[] = [];
 
 const put = {
@@ -255,7 +255,7 @@ test("a stream of answers waits for a client that reads slowly, and loses nothin
   assert.ok(log.includes("full"), "the window was narrower than the answer");
 });
 
-/** Asks for `count` answers of `bytes` each, and reads none of them before its settings change. */
+/** Requests `count` responses of `bytes` each, with a flow control window of 0 so that none can be delivered yet. */
 function askMany(port: number, { count: calls, bytes }: { readonly count: number; readonly bytes: number }) {
   const session = http2.connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 0 } });
   const body = toBinary(RangeRequestSchema, create(RangeRequestSchema, { limit: BigInt(bytes) }));
@@ -367,7 +367,7 @@ test("a connection that closes lets the present calls end", async () => {
   await new Promise((resolve) => call.once("end", resolve));
 });
 
-/** The headers, or with only trailers these, that a raw HTTP/2 client gets. */
+/** Sends a request with a raw HTTP/2 client and returns the first header block of the response. */
 async function askRaw(port: number, headers: http2.OutgoingHttpHeaders): Promise<http2.IncomingHttpHeaders> {
   const session = http2.connect(`http://127.0.0.1:${port}`);
   const request = session.request({ ":method": "POST", ":path": put.path, ...headers });

@@ -25,7 +25,7 @@ const RESUMED_MAX = 16;
 export interface Http2Options extends GrpcOptions {
   /** Serves requests that aren't gRPC. An error closes the connection. */
   readonly serveHttp: (request: HttpRequest, response: HttpResponse) => unknown;
-  /** Calls that a client may have open at once on a connection. */
+  /** The maximum number of concurrent calls per connection. */
   readonly streamsMax?: number;
   /** Connections that don't finish the headers of a request within this time are closed. */
   readonly headersMsMax: number;
@@ -64,7 +64,7 @@ export class Http2Connection {
   private hasUnhandled = false;
   private isSilent: boolean;
 
-  /** `isSilent`: sends nothing, not even its settings, before the first request or `completeHandshake`. */
+  /** With `isSilent`, nothing is sent, not even SETTINGS, before the first request or `completeHandshake`. */
   constructor(socket: ClientSocket, options: Http2Options, { isSilent = false } = {}) {
     this.isSilent = isSilent;
     this.socket = socket;
@@ -105,7 +105,7 @@ export class Http2Connection {
     return this.connection.hasSettings;
   }
 
-  /** Bytes from the socket, including those that were read before this object existed. */
+  /** Processes bytes from the socket, including those that were read before this object existed. */
   receive(bytes: Uint8Array): void {
     this.options.observer?.receivedBytes?.(bytes.length);
     this.handle(bytes);
@@ -154,7 +154,7 @@ export class Http2Connection {
     else if (this.socket.isPaused()) this.socket.resume();
   }
 
-  /** An error while this client is served closes its connection only. */
+  /** Runs `serve`, and closes only this connection if it throws. */
   private guard(serve: () => void): void {
     try {
       serve();
@@ -190,7 +190,7 @@ export class Http2Connection {
     return exchange;
   }
 
-  /** Everything that a turn produces is sent in one write. */
+  /** Batches all output of one event loop iteration into a single write. */
   private scheduleWrite(): void {
     if (this.isWriteScheduled || this.isCongested || this.isSilent) return;
     this.isWriteScheduled = true;
@@ -211,8 +211,8 @@ export class Http2Connection {
       bytes += chunk.length;
     }
     if (chunks.length > 1) socket.uncork();
-    // The kernel has copied what a socket has written. Another kind of stream may have passed on the buffers
-    // themselves.
+    // The output buffers can be reused after a real socket has written them, because the kernel has copied them. Other
+    // kinds of streams may still reference the buffers.
     if (socket.writableLength === 0 && socket instanceof Socket) this.connection.outputWritten();
     this.options.observer?.sentBytes?.(bytes);
     this.countUnread();
@@ -225,8 +225,8 @@ export class Http2Connection {
   }
 
   /**
-   * Called after every write. A connection over its share has unsent data, and so another write ahead: no read waits
-   * forever.
+   * Resumes deferred reads. Called after every write. A connection that is over its share has unsent data and will
+   * therefore write again, so no read waits forever.
    */
   private resumeReads(): void {
     if (this.options.memory.unread.isOver(this.unread)) return;

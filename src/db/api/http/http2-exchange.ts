@@ -31,8 +31,8 @@ export class Http2Exchange implements StreamListener {
   constructor(stream: ServerStream, fields: readonly HeaderField[], connection: ExchangeConnection) {
     this.request = new Http2Request(stream, { fields, connection });
     this.response = new Http2Response(stream, { request: this.request, connection });
-    this.response.on("error", connection.broken); // a mistake of the handler, such as writing after the end
-    // The rest of a request isn't read once it is answered.
+    this.response.on("error", connection.broken); // a bug in the handler, such as writing after the end
+    // Stop reading the request once the response is closed.
     this.response.on("close", () => this.request.destroy());
     if (this.request.headers.expect === "100-continue") stream.sendInterim(CONTINUE);
   }
@@ -115,7 +115,7 @@ class Http2Request extends Readable implements HttpRequest {
   }
 }
 
-/** The fields by name; the values of one that occurs repeatedly are joined (RFC 9110, §5.3, and RFC 9113, §8.2.3). */
+/** Indexes the fields by name, joining the values of repeated fields (RFC 9110, §5.3, and RFC 9113, §8.2.3). */
 function joined(fields: readonly HeaderField[]): Readonly<Record<string, string>> {
   const values = new Map<string, string>();
   for (const { name, value } of fields) {

@@ -104,7 +104,7 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
   return [...etcdMethods, ...ownMethods];
 }
 
-/** Verifies a password and issues a token. A refusal doesn't reveal whether the name or the password was wrong. */
+/** Verifies a password and issues a token. The error doesn't reveal whether the name or the password was wrong. */
 async function signIn(
   member: Member,
   { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },

@@ -56,6 +56,6 @@ function checkUrls(urls: readonly string[]): void {
 
 function isMemberUrl(text: string): boolean {
   const [, scheme] = /^\s*(https?|unixs?):\/\/[^/?#\s]+:\d+\/?\s*$/.exec(text) ?? [];
-  // The number in a socket's name is no port, and may be larger than `URL` allows.
+  // The number in a socket's name is not a port, and may be larger than `URL` allows.
   return scheme !== undefined && (scheme.startsWith("unix") || URL.canParse(text.trim()));
 }

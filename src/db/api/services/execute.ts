@@ -1,4 +1,4 @@
-// The submission of a store command to the cluster, on behalf of a caller.
+// Submits store commands to the cluster on behalf of a caller.
 import { assert } from "../../../base/index.ts";
 import { RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
@@ -18,7 +18,7 @@ export type ResultOf<Type extends CommandResult["type"], Result = CommandResult>
     : never
   : never;
 
-/** Resolves with the command's result. Rejects with RpcError if it is refused, or if its outcome is unknown. */
+/** Resolves with the command's result. Rejects with RpcError if the command is rejected or its outcome is unknown. */
 export function execute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
@@ -31,7 +31,7 @@ export function execute<Type extends CommandResult["type"]>(
   );
 }
 
-/** Like `execute`, but resolves with a refusal of the store. */
+/** Like `execute`, but resolves with `Refused` instead of throwing if the store rejects the command. */
 export async function tryExecute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
@@ -44,7 +44,7 @@ export async function tryExecute<Type extends CommandResult["type"]>(
   }
 }
 
-/** etcd's Go client needs another text to retry a write that a removed member has rejected. */
+/** etcd's Go client needs a different error text to retry a write that a removed member has rejected. */
 function rethrowFor(caller: Caller, error: unknown): never {
   if (error instanceof MemberRemovedError && clientProfileOf(caller).kind === "go")
     throw new RpcError(...NO_CONNECTION);
@@ -52,8 +52,9 @@ function rethrowFor(caller: Caller, error: unknown): never {
 }
 
 /**
- * A command is refused if its user got a new password, or the cluster a new token key, while it was in flight. Neither
- * invalidates a certificate, so such a caller's command is retried with the new principal.
+ * Submits a command as the caller's principal. A command is rejected if the user's password or the cluster's token key
+ * changed while it was in flight. Neither change invalidates a certificate, so the command of a caller with a
+ * certificate is retried with the new principal.
  */
 function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
   const by = currentPrincipal(caller, member.auth);

@@ -5,7 +5,7 @@ import { MessageWriter } from "../../../base/index.ts";
 import type { ResponseHeaderSchema } from "../../../protocol/etcd/proto/index.ts";
 import type { Member } from "../member.ts";
 
-/** The numbers of a response header; ids unsigned. */
+/** The fields of a response header. The IDs are unsigned. */
 export interface HeaderNumbers {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -17,7 +17,7 @@ export interface HeaderNumbers {
 
 export type HeaderInit = MessageInitShape<typeof ResponseHeaderSchema>;
 
-/** The member, its term and a revision; by default the store's. */
+/** Returns a response header for `revision`, which defaults to the store's current revision. */
 export function headerOf(member: Member, revision: number = member.watchable.store.revision): HeaderInit {
   const { clusterId, memberId, raftTerm } = member;
   return headerMessage({ clusterId, memberId, revision, raftTerm });
@@ -35,7 +35,7 @@ export function headerMessage({
 /** Returns the header at a revision, with the member's current term. */
 export type HeaderAt = (revision: number) => HeaderNumbers;
 
-/** The headers of a member, for the responses that are encoded directly. */
+/** Creates a header factory for responses that are encoded without the protobuf library. */
 export function createHeaderAt(member: Member): HeaderAt {
   const { clusterId, memberId } = member;
   const idFields = encodeIds(member);

@@ -1,4 +1,4 @@
-// grpc.health.v1.Health: a process that answers is serving.
+// grpc.health.v1.Health. It reports SERVING whenever the process can respond.
 
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Health, HealthCheckResponse_ServingStatus } from "../../../protocol/etcd/proto/index.ts";

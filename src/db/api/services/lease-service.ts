@@ -15,10 +15,10 @@ import { headerOf } from "./headers.ts";
 import { linearizeStore, readStore } from "./read-store.ts";
 import { accepted, refusalError, throwIfRefused } from "./refusals.ts";
 
-/** In etcdserverpb.LeaseTimeToLiveResponse. */
+/** A field number in etcdserverpb.LeaseTimeToLiveResponse. */
 const KEYS_FIELD = 5;
 const KEYS_PER_STEP = 1000;
-/** How long a revocation with `bar` keeps puts from granting the id. */
+/** How long after a revocation with `bar` a put may not grant a lease with the same ID. */
 const BAR_MS = 60_000;
 
 export function leaseService(member: Member, options: ApiContext): readonly BoundMethod[] {
@@ -40,8 +40,8 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
           ? await refusalOnStream(call, [{ mode: "write", lease: ID }], callers)
           : undefined;
         if (refusal !== undefined) throw authError(refusal);
-        // Taken before the renewal. Otherwise a lease that expires meanwhile would seem to live at a revision after its
-        // end.
+        // Read the header before the renewal. Otherwise a lease that expires in the meantime would appear to be alive
+        // at a revision after its expiry.
         const header = headerOf(member);
         const ttlSeconds = await member.leases.keepAlive(ID);
         responses.send({ header, ID, TTL: BigInt(ttlSeconds) });
@@ -71,7 +71,7 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
   });
 }
 
-/** Grants a lease. If `id` is 0, the server chooses one. Throws RpcError if it is refused. */
+/** Grants a lease. If `id` is 0, the server chooses one. Throws RpcError if the grant is rejected. */
 export async function grantLease(
   member: Member,
   host: ApiHost,
@@ -87,7 +87,7 @@ export async function grantLease(
   }
 }
 
-/** etcdserverpb.LeaseLeasesResponse. There may be a million leases. */
+/** Encodes an etcdserverpb.LeaseLeasesResponse in steps, because there may be a million leases. */
 function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<Encoded | Refused> {
   const encode = (part: MessageInitShape<typeof LeaseLeasesResponseSchema>): Uint8Array =>
     toBinary(LeaseLeasesResponseSchema, create(LeaseLeasesResponseSchema, part));
@@ -111,7 +111,7 @@ function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<
   return Encoded.whole(chunks);
 }
 
-/** etcdserverpb.LeaseTimeToLiveResponse. A lease may have a million keys. */
+/** Encodes an etcdserverpb.LeaseTimeToLiveResponse in steps, because a lease may have a million keys. */
 function* encodeWithKeys(
   answer: MessageInitShape<typeof LeaseTimeToLiveResponseSchema>,
   keys: Iterable<Uint8Array>,
@@ -135,7 +135,7 @@ function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {
   return writer.finish();
 }
 
-/** Positive, 63 bits. */
+/** Returns a random positive 63-bit ID. */
 function newLeaseId({ randomBytes }: ApiHost): bigint {
   return BigInt.asUintN(63, viewOf(randomBytes(8)).getBigUint64(0)) || 1n;
 }

@@ -40,7 +40,7 @@ async function acquire(
   try {
     if (findKey(member, { prefix, order: "oldest" }, call)?.createRevision === createRevision) return entry;
   } catch (error) {
-    // The client may not read the whole prefix. A key that an earlier call created stays: that call may hold the lock.
+    // The client lacks read permission for the prefix. Keep a key from an earlier call, which may hold the lock.
     if (valueBefore === undefined) await dequeue(member, entry, call);
     throw error;
   }

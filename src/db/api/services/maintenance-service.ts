@@ -23,7 +23,7 @@ import { streamSnapshot } from "./snapshot-stream.ts";
 
 const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
 
-/** Limited, because each stream holds rows as large as values, and pins old pages of the engine. */
+/** The limit on concurrent snapshot streams. Each buffers whole values and pins old storage engine pages. */
 const SNAPSHOTS_AT_ONCE = 4;
 
 /** With this header, a follower forwards MoveLeader to the leader. */
@@ -66,7 +66,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
     snapshot: (_request, responses, call) =>
       snapshots.runUnlessCancelled(call, () => streamSnapshot(member, host, { responses, call })),
     async moveLeader({ targetID }, call) {
-      // etcd's clients look for the leader themselves. The cluster page can call only the member that serves it.
+      // etcd's clients look for the leader themselves. The web UI can call only the member that serves it.
       if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {
         throw new RpcError("failed-precondition", "etcdserver: not leader");
       }
@@ -104,7 +104,7 @@ function statusMessage(member: Member) {
   };
 }
 
-/** The alarms that a request concerns; see etcd's alarm store. */
+/** Lists, activates or deactivates alarms, and returns the affected ones, like etcd's alarm store. */
 async function alarm(
   member: Member,
   { action, memberID, alarm: number }: AlarmRequest,
@@ -130,7 +130,7 @@ async function alarm(
   return wasRaised ? [meant] : [];
 }
 
-/** Undefined: all types. */
+/** Converts a protobuf alarm type. Returns undefined for NONE, which matches all types. */
 function typeOf(number: number): AlarmType | undefined {
   if (number === AlarmNumber.NONE) return undefined;
   if (number === AlarmNumber.NOSPACE) return "nospace";
@@ -142,7 +142,7 @@ function alarmMessage({ memberId, type }: Alarm): MessageInitShape<typeof AlarmM
   return { memberID: memberId, alarm: type === "nospace" ? AlarmNumber.NOSPACE : AlarmNumber.CORRUPT };
 }
 
-/** As etcd prints the message: without fields that are zero, and with a space at the end. */
+/** Formats an alarm as etcd does: without zero fields, and with a trailing space. */
 function alarmText({ memberId, type }: Alarm): string {
   return `${memberId === 0n ? "" : `memberID:${memberId} `}alarm:${type.toUpperCase()} `;
 }

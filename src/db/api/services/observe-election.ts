@@ -27,7 +27,7 @@ export async function observeElection(
 ): Promise<void> {
   const events = new Events(member, call);
   const send = async (kv: StoredKeyValue, revision: number): Promise<void> => {
-    requirePermission(member, call, readOf(kv)); // it may have been revoked meanwhile
+    requirePermission(member, call, readOf(kv)); // the permission may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
     await responses.drain();
   };
@@ -65,7 +65,7 @@ class Events {
     });
   }
 
-  /** The first key under `prefix` that is put at revision `from` or later. Undefined: the call was cancelled. */
+  /** Waits for the first put under `prefix` at revision `from` or later. Returns undefined if the call is cancelled. */
   async firstPut({
     prefix,
     from,

@@ -1,4 +1,5 @@
-// Reads of the store: the wait before a linearizable one, and time-sliced ones, which survive the store's replacement.
+// Helpers for reading the store: the wait before a linearizable read, and time-sliced reads that restart if a snapshot
+// replaces the store.
 import type { Steps } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { Refused, StoreReader } from "../../mvcc/index.ts";
@@ -7,9 +8,9 @@ import type { Scheduler } from "../scheduler.ts";
 import type { Call } from "../service.ts";
 
 /**
- * Resolves when keys and leases may be read linearizably. Rejects with RpcError, also if a CORRUPT alarm names this
- * member: its data differs from the majority's. The alarm for member 0 names none. Reads of users, members and alarms
- * use `Member.linearize`, because the operator needs them for the repair.
+ * Resolves when keys and leases may be read linearizably. Rejects with RpcError if that fails, or if this member has a
+ * CORRUPT alarm, which means that its data differs from the majority's. An alarm with member ID 0 does not count. Reads
+ * of users, members and alarms use `Member.linearize` instead, because the operator needs them for the repair.
  */
 export async function linearizeStore(
   member: Pick<Member, "memberId" | "linearize"> & { readonly alarms: Pick<Member["alarms"], "list"> },
@@ -39,8 +40,8 @@ export function readStore<Answer extends object>(
 }
 
 /**
- * Waits until no command is being applied, no large commit written and no snapshot installed. Reads of the engine's
- * rows need that.
+ * Waits until the store is not applying a command, writing a large commit or installing a snapshot. This is required
+ * before reading rows directly from the storage engine.
  */
 export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<StoreReader> {
   while (watchable.store.phase !== "settled") await scheduler.nextTurn();

@@ -1,4 +1,4 @@
-// The store's refusals as RpcError, with the texts that clients match.
+// Converts the store's rejection reasons to RpcError, with the texts that clients match.
 
 import { COUNTER_OVERFLOW, NOT_A_COUNTER, type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Refused, StoreRefusal } from "../../mvcc/index.ts";
@@ -30,12 +30,12 @@ export function refusalError({ refused }: Refused): RpcError {
   return new RpcError(code, text);
 }
 
-/** Throws a refusal as RpcError. */
+/** Throws RpcError if the request was rejected. */
 export function throwIfRefused(refused: Refused | undefined): void {
   if (refused !== undefined) throw refusalError(refused);
 }
 
-/** Returns a result, or throws a refusal as RpcError. */
+/** Returns the result, or throws RpcError if the request was rejected. */
 export function accepted<Answer extends object>(answer: Answer | Refused): Answer {
   if ("refused" in answer) throw refusalError(answer);
   return answer;

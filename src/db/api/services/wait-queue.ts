@@ -23,14 +23,14 @@ const SLASH = 0x2f;
 const OWN_LEASE_TTL_SECONDS = 60;
 const CODES_DROPPED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
 
-/** The client's lease, or a new one. */
+/** Returns the client's lease ID, or grants a new lease if that ID is 0. */
 export async function leaseOr(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
   return given !== 0n
     ? given
     : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
 }
 
-/** Turns these errors into UNKNOWN with the same text, as etcd's lock and election services do. */
+/** Turns the errors in CODES_DROPPED into UNKNOWN with the same text, as etcd's lock and election services do. */
 export async function withoutCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;
@@ -57,7 +57,7 @@ export function endOf(prefix: Uint8Array): Uint8Array {
   return end;
 }
 
-/** The oldest, or the youngest, key under `prefix` that was created at `maxCreateRevision` or before. */
+/** Returns the oldest or newest key under `prefix` that was created at `maxCreateRevision` or before. */
 export function findKey(
   member: Member,
   {
@@ -89,7 +89,7 @@ export async function findOldest(
   return findKey(member, { prefix, order: "oldest" }, caller);
 }
 
-/** Executes `success` if the key was created at `revision` (0: doesn't exist), otherwise `failure`. */
+/** Executes `success` if the key was created at `revision` (0 if it must not exist), otherwise `failure`. */
 export function ifCreatedAt(
   member: Member,
   { key, revision }: { readonly key: Uint8Array; readonly revision: number },
@@ -135,7 +135,7 @@ export async function enqueue(
 
 /**
  * Resolves when no key under `prefix` is older than that of `entry`. Rejects when the call is cancelled, and when the
- * lease has ended: another client may then lead, or hold the lock. In both cases the key is deleted.
+ * lease has expired: another client may then lead, or hold the lock. In both cases the key is deleted.
  */
 export async function waitForOlder(
   member: Member,
@@ -151,7 +151,7 @@ export async function waitForOlder(
   try {
     for (let key = older()?.key; key !== undefined && isHeld(member, entry); key = older()?.key)
       await waitForDeletion(member, [key, entry.key], call);
-    await linearizeStore(member); // this member may not have applied the end of the lease yet
+    await linearizeStore(member); // this member may not have applied the lease's revocation yet
     requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
     if (!isHeld(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {

@@ -1,4 +1,4 @@
-// Large answers: whatever chunks they are made in, they are the messages of etcd's contract.
+// Tests that large responses encode to the correct etcd messages, however they are split into chunks.
 
 import assert from "node:assert/strict";
 import test from "node:test";

@@ -38,7 +38,7 @@ const NO_IDS = new Uint8Array(0);
 
 /**
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large
- * answer are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
+ * response are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
  * the client stalls (see drain-timeout.ts).
  */
 export function* readRange(
@@ -86,7 +86,7 @@ export function* readRange(
   }
 }
 
-/** The chunks of the response, from the start. */
+/** Rewinds the cursor and yields the encoded chunks of the response. */
 function* readAgain(reading: RangeCursor, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
   reading.rewind();
   yield encodeRangeResponse(accepted(nextOf(reading)), header);
@@ -105,12 +105,12 @@ function endOf({ isDone, more, count }: RangeCursor): Pick<StoreRangeResult, "mo
   return isDone ? { more, count } : { more: false, count: 0 };
 }
 
-/** etcdserverpb.DeleteRangeResponse. */
+/** Encodes an etcdserverpb.DeleteRangeResponse. */
 export function* encodeDeletion(result: StoreDeleteResult, header: HeaderNumbers): Steps<Encoded> {
   return Encoded.whole(yield* deletionChunks(result, header, new StepBudget()));
 }
 
-/** etcdserverpb.TxnResponse. */
+/** Encodes an etcdserverpb.TxnResponse. */
 export function* encodeTxn(result: StoreTxnResult, header: HeaderNumbers): Steps<Encoded> {
   return Encoded.whole(joined(yield* txnChunks(result, header, new StepBudget())));
 }
@@ -158,12 +158,12 @@ function* txnChunks(
   return chunks;
 }
 
-/** Within a transaction, a header has only the revision. It keeps every response from being empty. */
+/** The header of an operation within a transaction has only the revision. It ensures that no response is empty. */
 function headerOfOp({ response }: ResponseOp): HeaderNumbers {
   return { clusterId: 0n, memberId: 0n, idFields: NO_IDS, revision: response.revision, raftTerm: 0 };
 }
 
-/** The operations whose responses may be large. */
+/** Encodes the response to an operation whose result may be large. */
 function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, budget: StepBudget): Steps<readonly Uint8Array[]> {
   const { type, response } = op;
   const header = headerOfOp(op);

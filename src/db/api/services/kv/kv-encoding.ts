@@ -15,7 +15,7 @@ import {
 import type { HeaderNumbers } from "../headers.ts";
 
 const { numberLength } = MessageWriter;
-/** In a PutResponse. Its tag has two bytes. */
+/** A field number in PutResponse. Its tag takes two bytes. */
 const GRANTED_TTL_FIELD = 1010;
 const INT64_FIELD_BYTES_MAX = 11;
 

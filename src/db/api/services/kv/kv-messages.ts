@@ -1,5 +1,5 @@
-// The conversion of KV messages to the store's requests. A message that no request can express, such as an unknown enum
-// value or an empty operation, is refused here, with etcd's text if it has one.
+// Converts KV protobuf messages to store requests. A message that cannot be converted, such as one with an unknown enum
+// value or an empty operation, is rejected here, with etcd's error text where one exists.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
@@ -50,9 +50,9 @@ export function rangeRequest(message: pb.RangeRequest): RangeRequest {
   };
 }
 
-/** What decides about the lease that a put may grant. */
+/** The settings that determine which lease, if any, a put grants. */
 export interface GrantRules {
-  /** A field that this version doesn't know is ignored, as in etcd. */
+  /** Request fields that are newer than this cluster version are ignored, as in etcd. */
   readonly clusterVersion: number;
   /** The shortest TTL of an ordinary lease. */
   readonly leaseTtlSecondsMin: number;
@@ -141,8 +141,8 @@ function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.C
 }
 
 /**
- * The refusal that etcd reports first for a transaction with several faults. Its order is: the number of operations,
- * the keys of the comparisons, then each operation.
+ * Returns the error that etcd would report first for an invalid transaction. etcd checks the number of operations, then
+ * the keys of the comparisons, and then each operation.
  */
 export function firstRefusal({ compare, success, failure }: pb.TxnRequest, operationsMax: number): Refused | undefined {
   const operations = Math.max(compare.length, success.length, failure.length);
@@ -155,7 +155,7 @@ export function firstRefusal({ compare, success, failure }: pb.TxnRequest, opera
   return undefined;
 }
 
-/** Throws RpcError. */
+/** Throws RpcError if the sort options are invalid. */
 function checkSort(message: pb.RangeRequest): undefined {
   rangeRequest(message);
 }

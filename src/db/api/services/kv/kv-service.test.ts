@@ -23,7 +23,7 @@ const CHANGES: readonly AuthChange[] = [
   { type: "enable", tokenKey: Buffer.from("a key") },
 ];
 
-/** A store that takes several turns to read. */
+/** Creates a store that is large enough for a read to span several event loop iterations. */
 function storeAfter(changes: readonly AuthChange[]): { readonly store: Store; readonly auth: AuthState } {
   const store = new Store(new MemoryEngine());
   const auth = new AuthState(store);

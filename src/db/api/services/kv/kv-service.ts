@@ -1,4 +1,4 @@
-// etcdserverpb.KV: reading, writing, transactions, compaction. And keelsonpb.Counters, which writes keys too.
+// etcdserverpb.KV (reads, writes, transactions and compaction) and keelsonpb.Counters.
 
 import type { Steps } from "../../../../base/index.ts";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
@@ -90,7 +90,7 @@ export function kvService(
     },
     async compact({ revision, physical }, call) {
       const answer = await tryExecute(member, { type: "compact", revision: Number(revision) }, call);
-      // etcd accepts a first compaction at 0, which removes nothing. The store must refuse it, as older members do.
+      // etcd accepts a first compaction at 0, which removes nothing. The store must reject it, as older members do.
       if (revision === 0n && member.watchable.store.compactRevision < 0) return { header: headerOf(member) };
       const result = accepted(answer);
       if (physical) await member.compacted();
@@ -109,7 +109,7 @@ export function kvService(
   return [...bind(KV, handlers, { repeatable: ["range"] }), ...counters];
 }
 
-/** Converts a message to a request. If that fails, throws the refusal that etcd would report. */
+/** Converts a message to a request. If that fails, throws the error that etcd would report. */
 function readableTxn(
   message: TxnMessage,
   { operationsMax, rules }: { readonly operationsMax: number; readonly rules: GrantRules },

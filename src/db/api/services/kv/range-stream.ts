@@ -40,7 +40,7 @@ export async function streamRange(
     cancelled = true;
   });
   if (!message.serializable) await linearizeStore(member);
-  // As Range does; after its first chunk, a stream can only fail.
+  // Wait for a snapshot install, as Range does. After the first chunk, the read can no longer be restarted.
   if (member.watchable.store.phase === "replaced") await settledStore(member, scheduler);
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));

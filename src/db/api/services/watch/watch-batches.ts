@@ -24,13 +24,13 @@ export function batched(responses: readonly WatchResponse[]): Iterable<WatchResp
 }
 
 /**
- * Groups responses that are sent together: about `SERIES_BYTES` of events, or one response that isn't events or has a
- * `rest`.
+ * Groups event responses into series of about `SERIES_BYTES`, which are sent together. Other responses, and those that
+ * continue in pre-encoded chunks (`rest`), are returned individually.
  */
 export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | WatchResponse)[] {
   const all: (readonly EventsResponse[] | WatchResponse)[] = [];
   let series: EventsResponse[] = [];
-  let bytes = SERIES_BYTES; // a full series takes no more: the next events begin one
+  let bytes = SERIES_BYTES; // start as full, so that the first response begins a new series
   for (const response of responses) {
     if (response.type !== "events" || response.rest !== undefined) {
       all.push(response);
@@ -48,7 +48,7 @@ export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly
   return all;
 }
 
-/** A watcher gets one response per revision, so there is nothing to join. */
+/** Whether all responses belong to one revision. Each watcher then has only one, so there is nothing to join. */
 function isOneRevision(responses: readonly WatchResponse[]): boolean {
   const [first] = responses;
   if (first?.type !== "events") return false;
@@ -80,7 +80,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
   for (const batch of batches.values()) yield joined(batch);
 }
 
-/** Nothing can follow a `rest`: it is sent after all `events`. */
+/** Whether a batch can take more events. It cannot if it ends with `rest`, which is sent after all `events`. */
 function fits({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
   return bytes + addedBytes <= BATCH_BYTES && revisions < BATCH_REVISIONS && last.rest === undefined;
 }

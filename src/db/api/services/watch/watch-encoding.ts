@@ -20,7 +20,7 @@ import { keyValueMessage } from "../kv/kv-messages.ts";
 const EVENT_COST = 15;
 /** A chunk of encoded events ends with the event that reaches this size. */
 const CHUNK_BYTES = 65_536;
-/** In etcdserverpb.WatchResponse. */
+/** A field number in etcdserverpb.WatchResponse. */
 const EVENTS_FIELD = 11;
 
 /** The client's id of a watcher, and its encoded field: a bigint is slow to encode. */

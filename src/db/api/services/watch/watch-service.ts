@@ -20,8 +20,8 @@ export function watchService(member: Member, options: ApiContext): readonly Boun
       for await (const { requestUnion: request } of requests) {
         if (request.case === "createRequest") {
           const wanted = withKey(request.value);
-          // The permission may be revoked already. The watcher then ends when this member applies that, before anything
-          // written later.
+          // The cluster may already have revoked the permission. The watcher is then cancelled when this member applies
+          // the revocation, before it can see any later write.
           const refusal = member.auth.isEnabled ? await refusalOnStream(call, [...readOf(wanted)], callers) : undefined;
           if (refusal === undefined) session.create(wanted);
           else session.refuse(watchRefusalText(refusal));

@@ -29,7 +29,7 @@ import { type EventsMessage, eventsMessage, type WatchEncoder, type WatchId, wat
 type Message = MessageInitShape<typeof WatchResponseSchema>;
 
 const NO_WATCHER = -1n;
-/** A longer list is encoded in several turns. */
+/** A longer event list is encoded over several event loop iterations. */
 const EVENTS_AT_ONCE = 500;
 const { NOPUT, NODELETE } = WatchCreateRequest_FilterType;
 
@@ -98,7 +98,7 @@ export class WatchSession {
 
   create(request: WatchCreateRequest): void {
     if (this.closed) return;
-    const refusal = this.refusalOf(request); // from this turn on, endForbidden sees every change
+    const refusal = this.refusalOf(request); // later permission changes are handled by endForbidden
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
     const watcher = this.stream.watch({
@@ -126,13 +126,13 @@ export class WatchSession {
     this.options.responses.send({ header: headerOf(this.member), watchId: id, created: true });
   }
 
-  /** Responds to a create request with a refusal. */
+  /** Rejects a create request. */
   refuse(cancelReason: string): void {
     const header = headerOf(this.member);
     this.options.responses.send({ header, watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
   }
 
-  /** An unknown id is ignored, as in etcd. */
+  /** Cancels a watcher. An unknown id is ignored, as in etcd. */
   cancel(watchId: bigint): void {
     const storeId = this.storeIds.get(watchId);
     if (storeId === undefined) return;
@@ -222,7 +222,8 @@ export class WatchSession {
     const { responses } = this.options;
     const watched = this.byStoreId.get(response.watchId);
     if (response.type === "progress") {
-      // Without an id it would speak for all watchers, including unsynced ones.
+      // A progress notification without an ID applies to all watchers, including unsynced ones, so drop the
+      // notification of a cancelled watcher.
       const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watched?.id.value;
       if (watchId !== undefined) responses.send({ header: headerOf(this.member, response.revision), watchId });
       return;
