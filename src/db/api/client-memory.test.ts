@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 import test from "node:test";
 import { ClientMemory } from "./client-memory.ts";
 
-test("connections share the memory; one that takes none is never over its share", async () => {
+test("ClientMemory divides its budget among connections, and an idle connection is never over its share", async () => {
   const memory = new ClientMemory({ sharedBytes: 1000 });
   const socket = new Socket();
   const [first, second, idle] = [memory.open(socket), memory.open(new Socket()), memory.open(new Socket())];
@@ -16,10 +16,10 @@ test("connections share the memory; one that takes none is never over its share"
     [true, true, false],
   );
   await once(socket.destroy(), "close");
-  assert.equal(memory.isOver(second), false, "a connection that is gone takes nothing");
+  assert.equal(memory.isOver(second), false, "a closed connection uses no memory");
 });
 
-test("beyond the limit of the process the connection that takes most is closed, and reported once", () => {
+test("above the process limit, ClientMemory closes the largest connection and reports it once", () => {
   const reports: number[] = [];
   const memory = new ClientMemory({ bytesMax: 1000 }, (_, bytes) => reports.push(bytes));
   const [small, large] = [memory.open(new Socket()), memory.open(new Socket())];

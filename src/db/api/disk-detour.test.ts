@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskDetour } from "./disk-detour.ts";
 
-test("a connection is served for a second before each refusal, so a client without another member proceeds", () => {
+test("slow-disk failover serves a connection for a second before each rejection, so clients make progress", () => {
   let now = 0;
   const detour = new DiskDetour({ now: () => now });
   assert.equal(detour.refuses("a:1"), false);

@@ -33,7 +33,7 @@ export async function drainInTime(
   if (reader?.compactionWait() === "disk-threatened") throw abortError(DISK_THREATENED);
   const stalled = Promise.withResolvers<never>();
   const timer = clock.after(DRAIN_MS_MAX, () =>
-    stalled.reject(new RpcError("deadline-exceeded", "the client reads nothing of the response")),
+    stalled.reject(new RpcError("deadline-exceeded", "the client stopped reading the response")),
   );
   const checks = reader && detectStall(reader, clock, stalled.reject);
   try {

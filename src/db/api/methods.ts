@@ -165,6 +165,6 @@ function rowsOf<Service extends DescService>(
 
 function kindOf({ methodKind, name }: DescMethod): Method["kind"] {
   if (methodKind === "unary") return "unary";
-  if (methodKind === "client_streaming") throw new Error(`${name}: no service of etcd has such a method`);
+  if (methodKind === "client_streaming") throw new Error(`${name}: client-streaming methods are not supported`);
   return methodKind === "server_streaming" ? "server_stream" : "bidi_stream";
 }

@@ -11,7 +11,7 @@ function* longStep(name: string): Steps<string> {
   return name;
 }
 
-test("requests that came together are spread over turns of the event loop", async () => {
+test("the scheduler spreads a burst of requests over several event loop iterations", async () => {
   const scheduler = new Scheduler(systemClock);
   const answers = ["a", "b", "c"].map((name) => scheduler.timeSliced(longStep(name)));
   assert.deepEqual(
@@ -20,10 +20,10 @@ test("requests that came together are spread over turns of the event loop", asyn
   );
   assert.deepEqual(await Promise.all(answers), ["a", "b", "c"]);
   await new Promise(setImmediate);
-  assert.equal(scheduler.timeSliced(longStep("d")), "d", "the next turn has time again");
+  assert.equal(scheduler.timeSliced(longStep("d")), "d", "the next iteration has a new time budget");
 });
 
-test("work that waits for a later turn lets that turn come, also while the clock stands still", async () => {
+test("the scheduler yields to the event loop even if the clock does not advance", async () => {
   const scheduler = new Scheduler({ ...systemClock, now: () => 0 });
   let hasCome = false;
   function* waiting(): Steps<boolean> {

@@ -5,7 +5,7 @@ import { Semaphore } from "./semaphore.ts";
 const never = { onCancel: () => undefined };
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-test("a few tasks run at once; the others start in order as permits are released, even by failures", async () => {
+test("Semaphore limits concurrency, starts waiters in FIFO order, and releases the permit of a failed task", async () => {
   const semaphore = new Semaphore({ permits: 2 });
   const log: string[] = [];
   const ends = new Map<string, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
@@ -29,7 +29,7 @@ test("a few tasks run at once; the others start in order as permits are released
   assert.deepEqual(log, ["a", "b", "c", "d", "e"]);
 });
 
-test("a call that is cancelled while it waits never begins, and takes no permit", async () => {
+test("Semaphore skips a task whose call is cancelled while waiting, without consuming a permit", async () => {
   const semaphore = new Semaphore({ permits: 1 });
   const log: string[] = [];
   let end = (): void => undefined;
@@ -53,7 +53,7 @@ test("a call that is cancelled while it waits never begins, and takes no permit"
   assert.deepEqual(log, ["third"]);
 });
 
-test("tasks that are never cancelled all run in the end, a few at a time", async () => {
+test("Semaphore eventually runs all 1000 queued tasks, 16 at a time", async () => {
   const semaphore = new Semaphore({ permits: 16 });
   let begun = 0;
   const tasks = Promise.all(Array.from({ length: 1000 }, () => semaphore.run(async () => begun++)));

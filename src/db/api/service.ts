@@ -221,7 +221,7 @@ export function boundMethod(
     case "bidi_streaming":
       return { ...common, kind: "bidi_stream", handle: handle as Streaming<Shape, Init> };
     case "client_streaming":
-      throw new Error(`${common.path}: no service of etcd has such a method`);
+      throw new Error(`${common.path}: client-streaming methods are not supported`);
     default:
       throw new Error(`${common.path}: unknown kind of method`);
   }

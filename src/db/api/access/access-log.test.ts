@@ -27,7 +27,7 @@ async function eventOf(service: DescService, name: string, request: object, erro
 const operation = (type: string, value: object) => ({ request: { case: type, value } });
 const gets = (length: number) => Array.from({ length }, () => operation("requestRange", { key: Buffer.from("read") }));
 
-test("a transaction that writes is listed whole, at any depth and in both branches", async () => {
+test("the access log lists every operation of a write transaction, at any depth and in both branches", async () => {
   const inner = (at: number) =>
     operation("requestTxn", {
       failure: [...gets(60), operation("requestDeleteRange", { key: Buffer.from(`k${at}`) })],
@@ -41,7 +41,7 @@ test("a transaction that writes is listed whole, at any depth and in both branch
   );
 });
 
-test("a read and a refused write have no precedence, and say how many operations they omit", async () => {
+test("the access log truncates reads and rejected writes, and reports the number of omitted operations", async () => {
   const denied = new RpcError("permission-denied", "etcdserver: permission denied");
   const put = operation("requestPut", { key: Buffer.from("k") });
   const events = [
@@ -54,7 +54,7 @@ test("a read and a refused write have no precedence, and say how many operations
   }
 });
 
-test("a long key or name is shortened between characters, with its length and digest", async () => {
+test("the access log truncates a long key or name at a character boundary, and adds its length and digest", async () => {
   const text = "€".repeat(60_000);
   const sha256 = (content: string | Buffer) => createHash("sha256").update(content).digest("hex");
   const shortened = { prefix: "€".repeat(341), bytes: 180_000, sha256: sha256(text) };
@@ -66,14 +66,14 @@ test("a long key or name is shortened between characters, with its length and di
   });
 });
 
-test("a put shows its TTL, and doesn't claim that the key has the lease that it offers", async () => {
+test("the access log shows the TTL of a put, and reports its proposed lease ID as offeredLease", async () => {
   const logged = async (fields: object) => (await eventOf(KV, "put", { lease: 7n, ...fields })).request;
   assert.deepEqual(await logged({ ttlSeconds: 60n }), { ttlSeconds: "60", offeredLease: "7" });
   assert.deepEqual(await logged({ barrableTtlSeconds: 60n }), { ttlSeconds: "60", offeredLease: "7" });
   assert.deepEqual(await logged({ grantTtlSeconds: 60n }), { grantTtlSeconds: "60", lease: "7" });
 });
 
-test("increments, revocations, locks and changes of users are writes", async () => {
+test("the access log classifies increments, lease revocations, locks and user changes as writes", async () => {
   const events = [
     await eventOf(Counters, "increment", { key: Buffer.from("hits"), delta: 5n }),
     await eventOf(Lease, "leaseRevoke", { ID: 7n }),
@@ -91,7 +91,7 @@ test("increments, revocations, locks and changes of users are writes", async () 
   );
 });
 
-test("the outcome is that of the write, not that of its response", async () => {
+test("the access log reports an applied write as ok even if its response fails", async () => {
   const errorOf = (work: Promise<unknown>): Promise<RpcError> => work.then(assert.fail as never, (error) => error);
   const outcomeAfter = async (name: string, error: RpcError) => (await eventOf(KV, name, {}, error)).outcome;
   const endless = function* () {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { hashSync, verifySync } from "@node-rs/bcrypt";
 import { BcryptThreads } from "./bcrypt-threads.ts";
 
-test("hashes have etcd's form, and each of many calls gets its own result", async () => {
+test("BcryptThreads produces hashes in etcd's format, and concurrent calls get their own results", async () => {
   const threads = new BcryptThreads();
   const passwords = Array.from({ length: 10 }, (_, at) => `pässword ${at}`);
   const hashes = await Promise.all(passwords.map((password) => threads.hash(password, 4)));
@@ -13,7 +13,7 @@ test("hashes have etcd's form, and each of many calls gets its own result", asyn
   assert.deepEqual([results.indexOf(true), results.lastIndexOf(true)], [3, 3]);
 });
 
-test("an error rejects its own call only", async () => {
+test("a bcrypt error rejects only the call that caused it", async () => {
   const threads = new BcryptThreads();
   const [wrong, right] = [threads.hash("a", 99), threads.hash("a", 4)];
   await assert.rejects(wrong, /cost/);

@@ -18,7 +18,7 @@ const KEYS: readonly (readonly [key: KeyObject, fits: RegExp | undefined])[] = [
 const tryKeys = (algorithm: string, files: Parameters<typeof jwtKeys>[1]) =>
   tryJwtKeys({ algorithm, ttlSeconds: 60, ...jwtKeys(algorithm, files) });
 
-test("a key is accepted for exactly the algorithms that it fits, also if it only verifies", async () => {
+test("a JWT key is accepted only for compatible algorithms, including a verify-only public key", async () => {
   for (const [at, [key, fits]] of KEYS.entries()) {
     const privateKey = Buffer.from(key.export({ type: "pkcs8", format: "pem" }));
     const publicKey = Buffer.from(createPublicKey(key).export({ type: "spki", format: "pem" }));
@@ -35,7 +35,7 @@ test("a key is accepted for exactly the algorithms that it fits, also if it only
   }
 });
 
-test("a secret must not be empty", async () => {
+test("an empty HMAC secret for JWTs is rejected", async () => {
   await tryKeys("HS256", { privateKey: Buffer.from("x"), publicKey: undefined });
   await assert.rejects(tryKeys("HS256", { privateKey: Buffer.alloc(0), publicKey: undefined }), {
     message:

@@ -44,13 +44,13 @@ export function jwtKeys(
   }: { readonly privateKey: Uint8Array | undefined; readonly publicKey: Uint8Array | undefined },
 ): Pick<JwtOptions, "signingKey" | "verifyingKey"> {
   if (algorithm.startsWith("HS")) {
-    if (privateKey === undefined) throw new Error("it needs a secret: priv-key=FILE");
+    if (privateKey === undefined) throw new Error("this sign-method needs a secret: priv-key=FILE");
     const secret = createSecretKey(privateKey);
     return { signingKey: secret, verifyingKey: secret };
   }
   const signingKey = privateKey && createPrivateKey(Buffer.from(privateKey));
   const verifying = publicKey ?? privateKey;
-  if (verifying === undefined) throw new Error("it needs a key: priv-key=FILE, or pub-key=FILE to check tokens only");
+  if (verifying === undefined) throw new Error("JWT needs a key: priv-key=FILE, or pub-key=FILE to only verify tokens");
   const verifyingKey = createPublicKey(Buffer.from(verifying));
   const isPair = signingKey === undefined || createPublicKey(signingKey).equals(verifyingKey);
   if (!isPair) throw new Error("pub-key and priv-key are not a pair");
@@ -97,7 +97,7 @@ export async function issueJwt(
   { clock, poolShare }: ApiHost,
 ): Promise<string> {
   if (signingKey === undefined) {
-    throw new RpcError("failed-precondition", "this member has no private key for tokens; sign in at another one");
+    throw new RpcError("failed-precondition", "this member has no private key for tokens; authenticate with another member");
   }
   const { SignJWT } = await import("jose");
   const token = new SignJWT({ username: name, revision, cluster: clusterClaim(tokenKey) })

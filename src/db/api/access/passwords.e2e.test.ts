@@ -36,32 +36,32 @@ function countedPasswords(clock = systemClock) {
 
 const times = <Item>(length: number, make: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => make(at));
 
-test("500 clients of one user cost one hash", async () => {
+test("500 concurrent sign-ins of one user need only one bcrypt hash", async () => {
   const { verified, signIn } = countedPasswords();
   const results = await Promise.all(times(500, (at) => signIn("ann", "right", { client: `10.0.0.1:${at}` })));
   assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
 });
 
-test("a full queue of cached passwords is answered over several turns of the event loop", async () => {
+test("a full queue of sign-ins with a cached password is served over several event loop iterations", async () => {
   let nowMs = 0;
   const { verified, signIn } = countedPasswords({ ...systemClock, now: () => nowMs++ });
   let answered = 0;
   const answers = times(2000, (at) => signIn("ann", "right", { client: `10.0.0.1:${at}` }).then(() => answered++));
   await answers[0];
   await new Promise(setImmediate);
-  assert.ok(answered < 100, `${answered} answers in two turns`);
+  assert.ok(answered < 100, `${answered} responses in two event loop iterations`);
   await Promise.all(answers);
   assert.equal(verified.length, 1);
 });
 
-test("a cached password is void for a new hash, and once no sign-in is pending", async () => {
+test("the password cache is invalidated by a password change, and when no sign-in is pending", async () => {
   const { verified, signIn } = countedPasswords();
   const results = await Promise.all([signIn("ann", "right"), signIn("ann", "right", { hashed: "new" })]);
   assert.deepEqual(results, [true, false]);
   assert.deepEqual([await signIn("ann", "right"), verified.length], [true, 3]);
 });
 
-test("a cached password gives no free guesses: it waits in the queue, and each wrong one costs a hash", async () => {
+test("the password cache does not speed up guessing: every attempt is queued, and every miss costs a hash", async () => {
   const { verified, signIn } = countedPasswords();
   const [honest, wrong] = [signIn("ann", "right"), signIn("ann", "wrong")];
   await honest;
@@ -82,7 +82,7 @@ const FLOODS: Readonly<Record<string, (at: number) => readonly [name: string, cl
 };
 
 for (const [title, flood] of Object.entries(FLOODS)) {
-  test(`wrong passwords ${title} don't keep root out, even if they fill the queue`, async () => {
+  test(`wrong passwords ${title} don't lock root out, even if they fill the queue`, async () => {
     const { verified, signIn } = countedPasswords();
     const guess = (at: number) => signIn(flood(at)[0], "wrong", { client: flood(at)[1] });
     const before = times(2100, guess);
@@ -100,13 +100,13 @@ for (const [title, flood] of Object.entries(FLOODS)) {
   });
 }
 
-test("an attempt that looks like the burst before it doesn't wait for the burst", async () => {
+test("a sign-in does not wait for an earlier burst from the same client and user", async () => {
   const { verified, signIn } = countedPasswords();
   await Promise.all([...times(200, (at) => signIn("root", `wrong${at}`)), signIn("root", "right")]);
   assert.equal(verified.indexOf("right"), 1);
 });
 
-test("an attempt doesn't starve while newer ones keep arriving", async () => {
+test("a queued sign-in does not starve while newer attempts keep arriving", async () => {
   const { verified, signIn } = countedPasswords();
   const guess = async (): Promise<void> => {
     while (!verified.includes("right") && verified.length < 100) await signIn("root", "wrong");
@@ -115,7 +115,7 @@ test("an attempt doesn't starve while newer ones keep arriving", async () => {
   assert.ok(verified.indexOf("right") <= 4, `after ${verified.indexOf("right")} hashes`);
 });
 
-test("only a few large requests may be pending, and they don't crowd out small ones", async () => {
+test("the sign-in queue limits large requests, so that they do not displace small ones", async () => {
   const { signIn } = countedPasswords();
   const large = times(20, () => signIn("ann", "wrong", { requestBytes: 1_000_000 }));
   const outcomes = await Promise.allSettled([...large, signIn("ann", "right")]);
@@ -123,7 +123,7 @@ test("only a few large requests may be pending, and they don't crowd out small o
   assert.deepEqual(outcomes.at(-1), { status: "fulfilled", value: true });
 });
 
-test("an unknown user takes as long as one whose hash has another cost than this member's", async () => {
+test("rejecting an unknown user takes as long as verifying the hash with the highest bcrypt cost", async () => {
   const passwords = new Passwords(createApiHost(systemClock), { cost: 4 });
   const users = [
     { passwordHash: await new Passwords(createApiHost(systemClock), { cost: 11 }).hash("right") },

@@ -38,7 +38,7 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
   return { call: new JsonCall(request, response, method, createApiHost(systemClock)), response };
 }
 
-test("the chunks of a large answer are written one per turn, however fast the client reads", async () => {
+test("the gateway writes one chunk of a large response per event loop iteration, even to a fast client", async () => {
   let written = 0;
   function* chunks(): Generator<string> {
     for (; written < 20; written++) yield "x".repeat(100_000);
@@ -50,10 +50,10 @@ test("the chunks of a large answer are written one per turn, however fast the cl
     most = Math.max(most, written - before);
   }
   await writing;
-  assert.ok(most <= 2, `${most} chunks in one turn`);
+  assert.ok(most <= 2, `${most} chunks in one event loop iteration`);
 });
 
-test("on a stream, an answer waits for the large one that is being written", async (t) => {
+test("a gateway stream queues a response behind a large response that is still being written", async (t) => {
   const { call, response } = eagerCall();
   const { mock: write } = t.mock.method(response, "write");
   const kvs = Array.from({ length: 10 }, () => ({ value: new Uint8Array(100_000) }));

@@ -32,7 +32,7 @@ function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Gener
   while (bytes.at < end && !bytes.isAtEnd) {
     const number = Number(bytes.varint()) >>> 3;
     const field = schema.fields.find((one) => one.number === number);
-    assert(field !== undefined, "an answer has only fields of its message");
+    assert(field !== undefined, "every field of a response is in its schema");
     if (field === before) text.pending += ",";
     else text.pending += `${endOf(before, ",")}"${field.name}":${field.fieldKind === "list" ? "[" : ""}`;
     if (field.message === undefined) text.pending += scalarText(field, bytes);
@@ -65,7 +65,7 @@ function scalarText(field: DescField, bytes: Cursor): string {
     case ScalarType.UINT64:
       return `"${bytes.varint()}"`;
     default:
-      throw new Error(`${field} has no form in JSON`);
+      throw new Error(`${field} cannot be encoded as JSON`);
   }
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 
-test("a lease's id that is written as a number keeps all its 63 bits", () => {
+test("a lease ID given as a JSON number keeps all 63 bits", () => {
   const { ID, TTL } = fromJsonText(LeaseGrantRequestSchema, '{"ID": 7587863049829291013, "TTL": 60}');
   assert.deepEqual([ID, TTL], [7587863049829291013n, 60n]);
   assert.equal(fromJsonText(LeaseGrantRequestSchema, '{"ID":-9223372036854775808}').ID, -(2n ** 63n));
@@ -21,12 +21,12 @@ test("a lease's id that is written as a number keeps all its 63 bits", () => {
   assert.throws(() => fromJsonText(LeaseGrantRequestSchema, '{"ID":1.5}'), { code: "invalid-argument" });
 });
 
-test("digits within a text are left alone", () => {
+test("fromJsonText does not treat digits inside a string as a number", () => {
   const { key } = fromJsonText(RangeRequestSchema, '{"key":"7587863049829291","limit":9007199254740993}');
   assert.deepEqual(Buffer.from(key).toString("base64"), "7587863049829291");
 });
 
-test("unknown fields are passed over, unknown names of enums are refused", () => {
+test("fromJsonText ignores unknown fields and rejects unknown enum names", () => {
   assert.equal(fromJsonText(RangeRequestSchema, '{"sort_order":"DESCEND","new":{"a":[1]}}').sortOrder, 2);
   assert.equal(fromJsonText(RangeRequestSchema, '{"sortOrder":2}').sortOrder, 2);
   const txn = '{"success":[{"request_range":{"key":"YQ==","new":1}}],"compare":[{"target":"MOD","new":null}]}';
@@ -37,7 +37,7 @@ test("unknown fields are passed over, unknown names of enums are refused", () =>
   assert.throws(() => fromJsonText(TxnRequestSchema, nested), { code: "invalid-argument" });
 });
 
-test("nothing and null are a message without fields; what is no object is refused", () => {
+test("fromJsonText decodes empty input and null as an empty message, and rejects non-objects", () => {
   for (const text of ["", " \n", "null", "{}"]) assert.equal(fromJsonText(RangeRequestSchema, text).limit, 0n);
   for (const text of ["[]", '"x"', "5", "{", "true"])
     assert.throws(() => fromJsonText(RangeRequestSchema, text), { code: "invalid-argument" });
@@ -49,7 +49,7 @@ function assertAsLibrary<Schema extends DescMessage>(schema: Schema, message: Me
   assert.equal(toJsonText(schema, message), JSON.stringify(expected));
 }
 
-test("answers are what the library makes of them", () => {
+test("toJsonText produces the same JSON as the protobuf library", () => {
   const kv = { key: Buffer.from("k"), value: Buffer.from([0, 255, 254]), modRevision: 2n ** 60n, lease: -1n };
   const header = { clusterId: 2n ** 64n - 1n, raftTerm: 3n };
   assertAsLibrary(TxnResponseSchema, {
@@ -69,7 +69,7 @@ test("answers are what the library makes of them", () => {
   assertAsLibrary(MemberListResponseSchema, { members: [{ ID: 1n, peerURLs: ["http://a", ""], name: 'quo"te' }] });
 });
 
-test("a number of thousands of digits is refused without being converted, or repeated in the error", () => {
+test("fromJsonText rejects a 5000-digit number without parsing it or quoting it in the error", () => {
   const digits = "9".repeat(5000);
   for (const number of [digits, `"${digits}"`])
     assert.throws(() => fromJsonText(RangeRequestSchema, `{"limit":${number}}`), {

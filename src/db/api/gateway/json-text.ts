@@ -64,7 +64,7 @@ function valueJson(field: DescField, value: unknown): JsonValue {
   if (typeof value === "bigint") return value.toString();
   if (typeof value === "number") return field.enum?.value[value]?.name ?? value;
   if (typeof value === "string" || typeof value === "boolean") return value;
-  throw new Error(`${field} has no form in JSON`);
+  throw new Error(`${field} cannot be encoded as JSON`);
 }
 
 function parsed(text: string): JsonValue {

@@ -18,19 +18,19 @@ const range = (...bytes: number[]) => decodeRequest(RangeRequestSchema, Uint8Arr
 
 /** Malformed requests, each with the error text that etcd 3.4.23 returned for it. */
 const REFUSED: readonly (readonly [what: string, bytes: readonly number[], text: string])[] = [
-  ["a key as a number", [0x08, 5], "proto: wrong wireType = 0 for field Key"],
-  ["a key of eight bytes", [0x09, 0, 0, 0, 0, 0, 0, 0, 0], "proto: wrong wireType = 1 for field Key"],
-  ["a limit as bytes", [...KEY, 0x1a, 1, 1], "proto: wrong wireType = 2 for field Limit"],
-  ["a limit of four bytes", [...KEY, 0x1d, 0, 0, 0, 0], "proto: wrong wireType = 5 for field Limit"],
-  ["a limit as a group", [...KEY, 0x1b, 0x1c], "proto: wrong wireType = 3 for field Limit"],
-  ["a revision filter as bytes", [...KEY, 0x52, 0], "proto: wrong wireType = 2 for field MinModRevision"],
-  ["an end of no group", [...KEY, 0x9c, 6], "proto: RangeRequest: wiretype end group for non-group"],
-  ["field 0", [...KEY, 0, 0], "proto: RangeRequest: illegal tag 0 (wire type 0)"],
-  ["a wire type that there is not", [...KEY, 0x9e, 6], "proto: illegal wireType 6"],
-  ["a number without its end", [...KEY, 0x18, 0x80], "unexpected EOF"],
-  ["bytes without their end", [0x0a, 9, 1, 2], "unexpected EOF"],
-  ["a group without its end", [...KEY, 0x9b, 6], "unexpected EOF"],
-  ["a number of eleven bytes", [...KEY, 0x18, ...new Array<number>(10).fill(255), 1], "proto: integer overflow"],
+  ["a key encoded as a varint", [0x08, 5], "proto: wrong wireType = 0 for field Key"],
+  ["a key encoded as fixed64", [0x09, 0, 0, 0, 0, 0, 0, 0, 0], "proto: wrong wireType = 1 for field Key"],
+  ["a limit encoded as bytes", [...KEY, 0x1a, 1, 1], "proto: wrong wireType = 2 for field Limit"],
+  ["a limit encoded as fixed32", [...KEY, 0x1d, 0, 0, 0, 0], "proto: wrong wireType = 5 for field Limit"],
+  ["a limit encoded as a group", [...KEY, 0x1b, 0x1c], "proto: wrong wireType = 3 for field Limit"],
+  ["a revision filter encoded as bytes", [...KEY, 0x52, 0], "proto: wrong wireType = 2 for field MinModRevision"],
+  ["an unmatched end-group tag", [...KEY, 0x9c, 6], "proto: RangeRequest: wiretype end group for non-group"],
+  ["field number 0", [...KEY, 0, 0], "proto: RangeRequest: illegal tag 0 (wire type 0)"],
+  ["an unknown wire type", [...KEY, 0x9e, 6], "proto: illegal wireType 6"],
+  ["a truncated varint", [...KEY, 0x18, 0x80], "unexpected EOF"],
+  ["a truncated bytes field", [0x0a, 9, 1, 2], "unexpected EOF"],
+  ["an unterminated group", [...KEY, 0x9b, 6], "unexpected EOF"],
+  ["a varint of eleven bytes", [...KEY, 0x18, ...new Array<number>(10).fill(255), 1], "proto: integer overflow"],
   [
     "a length of 2^63",
     [0x0a, ...new Array<number>(9).fill(128), 1],
@@ -39,10 +39,10 @@ const REFUSED: readonly (readonly [what: string, bytes: readonly number[], text:
 ];
 
 for (const [what, bytes, text] of REFUSED) {
-  test(`${what} is refused`, () => assert.throws(() => range(...bytes), { message: text }));
+  test(`decodeRequest rejects ${what}`, () => assert.throws(() => range(...bytes), { message: text }));
 }
 
-test("unknown fields of every kind are passed over, and not kept", () => {
+test("decodeRequest skips and discards unknown fields of every wire type", () => {
   const unknown = [
     0x98, 6, 7, 0x99, 6, 0, 0, 0, 0, 0, 0, 0, 0, 0x9a, 6, 1, 9, 0x9d, 6, 0, 0, 0, 0, 0x9b, 6, 8, 1, 0x9c, 6,
   ];
@@ -51,12 +51,12 @@ test("unknown fields of every kind are passed over, and not kept", () => {
   assert.equal(message.$unknown, undefined);
 });
 
-test("a message that goes on after the end of the one around it is refused", () => {
+test("decodeRequest rejects a nested message that extends past the end of its parent", () => {
   const bytes = Uint8Array.from([0x12, 2, 0x12, 10, 0x1a, 8, 0x0a, 6, 1, 2, 3, 4, 5, 6]);
   assert.throws(() => decodeRequest(TxnRequestSchema, bytes), { message: "unexpected EOF" });
 });
 
-test("lists of numbers may be packed or not", () => {
+test("decodeRequest accepts both packed and unpacked repeated fields", () => {
   const packed = decodeRequest(WatchCreateRequestSchema, Uint8Array.from([0x2a, 2, 0, 1]));
   const single = decodeRequest(WatchCreateRequestSchema, Uint8Array.from([0x28, 0, 0x28, 1]));
   assert.deepEqual(
@@ -76,7 +76,7 @@ function nested(depth: number): TxnRequest {
   return txn;
 }
 
-test("transactions within transactions are read as deep as etcd allows them, and deeper", () => {
+test("decodeRequest accepts transactions nested 200 levels deep, beyond etcd's limit", () => {
   let txn: TxnRequest | undefined = decodeRequest(TxnRequestSchema, toBinary(TxnRequestSchema, nested(200)));
   let depth = -1;
   for (; txn !== undefined; depth++) {
@@ -86,7 +86,7 @@ test("transactions within transactions are read as deep as etcd allows them, and
   assert.equal(depth, 200);
 });
 
-test("what nests without end is an error, not a crash", () => {
+test("decodeRequest rejects excessive nesting instead of overflowing the stack", () => {
   let bytes: Buffer = Buffer.alloc(0);
   for (let at = 0; at < 2000; at++) {
     const { length } = bytes;
@@ -101,7 +101,7 @@ test("what nests without end is an error, not a crash", () => {
   assert.throws(() => decodeRequest(TxnRequestSchema, groups), { message: "proto: groups nested too deeply" });
 });
 
-test("what a message is written as is read as the library does", () => {
+test("decodeRequest decodes valid messages exactly like the protobuf library", () => {
   const bytes = fc.uint8Array({ maxLength: 20 });
   const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
   const compare = fc.record({
@@ -131,7 +131,7 @@ test("what a message is written as is read as the library does", () => {
   assert.deepEqual(decodeRequest(MemberAddRequestSchema, add), fromBinary(MemberAddRequestSchema, add));
 });
 
-test("no bytes at all crash it", () => {
+test("decodeRequest returns a message or throws an Error for arbitrary bytes", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {

@@ -7,7 +7,7 @@ import { systemClock } from "../../adapters/index.ts";
 import { createApiHost } from "../host.ts";
 import { GrpcCall } from "./grpc-call.ts";
 
-test("a broken invariant of the store is no answer: it is passed on, so that it ends the process", () => {
+test("GrpcCall passes a handler's AssertionError to the connection instead of returning a status", () => {
   const invariant = new AssertionError("every revision in the index has its record");
   const nothing = (): void => undefined;
   const port = {

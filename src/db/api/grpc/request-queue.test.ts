@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RequestQueue } from "./request-queue.ts";
 
-test("empty messages use memory, and fill the queue", () => {
+test("empty messages count towards the RequestQueue memory limit", () => {
   const queue = new RequestQueue();
   const empty = new Uint8Array(0);
   let messages = 0;
@@ -11,7 +11,7 @@ test("empty messages use memory, and fill the queue", () => {
   assert.ok(queue.heldBytes > 100 * messages);
 });
 
-test("messages are read in order, also those that arrive while earlier ones are read, or just before the end", async () => {
+test("RequestQueue yields messages in order, including those pushed during iteration or just before the end", async () => {
   const queue = new RequestQueue();
   for (const number of [1, 2]) queue.push(Uint8Array.of(number));
   const read: number[] = [];

@@ -28,12 +28,12 @@ async function answerTo(server: http.Server, bytes: string): Promise<string> {
   return answer;
 }
 
-test("a connection that does not finish the head of a request is closed, though the server listens nowhere itself", async () => {
+test("the HTTP server applies the header timeout to sockets that were accepted elsewhere", async () => {
   const server = createHttpServer((_, response) => response.end(), { headersMsMax: 50 });
   assert.match(await answerTo(server, "GET / HTTP/1.1\r\nHost: a\r\n"), /^HTTP\/1.1 408 /);
 });
 
-test("an internal error while a request is served ends its connection, and is reported", async () => {
+test("an internal error in an HTTP handler closes the connection and is reported", async () => {
   const broken = new TypeError("oh");
   const fail = (): never => {
     throw broken;
@@ -46,7 +46,7 @@ test("an internal error while a request is served ends its connection, and is re
   }
 });
 
-test("an idle connection stays open: a client may be about to use it", () => {
+test("the HTTP server has no keep-alive timeout for idle connections", () => {
   const server = createHttpServer(() => undefined);
   assert.equal(server.keepAliveTimeout, 0);
   server.close();

@@ -182,7 +182,7 @@ function callPut(
   });
 }
 
-test("a unary call is answered, many at once, large ones too", async () => {
+test("the gRPC server handles 100 concurrent unary calls of various sizes", async () => {
   await using server = await serve();
   const sizes = Array.from({ length: 100 }, (_, at) => at * 900);
   const answers = await Promise.all(sizes.map((size) => callPut(server.client, "k", { value: new Uint8Array(size) })));
@@ -190,21 +190,21 @@ test("a unary call is answered, many at once, large ones too", async () => {
   assert.deepEqual(new Set(server.statuses), new Set([0]));
 });
 
-test("metadata reaches the handler", async () => {
+test("gRPC metadata reaches the handler", async () => {
   await using server = await serve();
   const metadata = new grpc.Metadata();
   metadata.set("x-number", "42");
   assert.equal(await callPut(server.client, "metadata", { metadata }), 42n);
 });
 
-test("a refusal carries its code and its text, whatever characters it has; an unexpected error is UNKNOWN", async () => {
+test("an RpcError keeps its code and non-ASCII message, and an unexpected error becomes UNKNOWN", async () => {
   await using server = await serve();
   await assert.rejects(callPut(server.client, "refuse"), { code: 9, details: "etcdserver: 100 % no, naïvely" });
   await assert.rejects(callPut(server.client, "crash"), { code: 2, details: "oh" });
-  assert.equal(await callPut(server.client, "k"), 0n, "the connection lives");
+  assert.equal(await callPut(server.client, "k"), 0n, "the connection is still usable");
 });
 
-test("a method or service that there is not, a message that is too large: refused as grpc-go does", async () => {
+test("unknown methods, unknown services and oversized messages get the same errors as in grpc-go", async () => {
   await using server = await serve();
   const { client } = server;
   const wrong = (path: string) => callPut(client, "k", { path });
@@ -213,10 +213,10 @@ test("a method or service that there is not, a message that is too large: refuse
   await assert.rejects(wrong("/test"), { code: 12, details: 'malformed method name: "/test"' });
   const details = /^grpc: received message larger than max \(2000\d\d vs\. 100000\)$/;
   await assert.rejects(callPut(client, "k", { value: new Uint8Array(200_000) }), { code: 8, details });
-  assert.equal(await callPut(client, "k"), 0n, "the connection lives");
+  assert.equal(await callPut(client, "k"), 0n, "the connection is still usable");
 });
 
-test("a deadline that passes and a client that cancels cancel the handler", async () => {
+test("a gRPC handler is cancelled when the deadline expires or the client cancels", async () => {
   await using server = await serve();
   const untilLogged = async (word: string, times: number): Promise<void> => {
     await eventually("the handler has logged it", () => log.filter((line) => line === word).length >= times);
@@ -237,7 +237,7 @@ test("a deadline that passes and a client that cancels cancel the handler", asyn
   await untilLogged("cancelled", 2);
 });
 
-test("a stream of answers waits for a client that reads slowly, and loses nothing", async () => {
+test("a server stream applies backpressure for a slow client and loses no messages", async () => {
   await using server = await serve();
   const encode = (limit: number) =>
     Buffer.from(toBinary(RangeRequestSchema, create(RangeRequestSchema, { limit: BigInt(limit) })));
@@ -252,7 +252,7 @@ test("a stream of answers waits for a client that reads slowly, and loses nothin
     seen,
     Array.from({ length: 300 }, (_, at) => BigInt(at + 1)),
   );
-  assert.ok(log.includes("full"), "the window was narrower than the answer");
+  assert.ok(log.includes("full"), "the responses exceeded the flow control window");
 });
 
 /** Requests `count` responses of `bytes` each, with a flow control window of 0 so that none can be delivered yet. */
@@ -270,7 +270,7 @@ function askMany(port: number, { count: calls, bytes }: { readonly count: number
   return { session, streams };
 }
 
-test("reads wait while the client leaves answers unread, and all are answered when it reads", async () => {
+test("reads are deferred while the client has too many unread responses, and resume when it catches up", async () => {
   const memory = memoryOf({ unread: { sharedBytes: 1_000_000 } });
   const { unread } = memory;
   let unreadMax = 0;
@@ -297,7 +297,7 @@ test("reads wait while the client leaves answers unread, and all are answered wh
   session.destroy();
 });
 
-test("requests that are never finished do not fill the memory: the connection with most of them is closed", async () => {
+test("a connection is closed when its incomplete requests exceed the memory limit", async () => {
   const memory = memoryOf({ unfinished: { bytesMax: 1_000_000 } });
   await using served = await serve({ memory });
   const session = http2.connect(`http://127.0.0.1:${served.port}`);
@@ -315,7 +315,7 @@ test("requests that are never finished do not fill the memory: the connection wi
   assert.equal(await callPut(served.client, "k"), 0n, "others are served");
 });
 
-test("a stream in both directions answers each message, and ends when the client has said that it sends no more", async () => {
+test("a bidirectional stream responds to each message and ends when the client half-closes", async () => {
   await using server = await serve();
   const encode = (watchId: number) =>
     Buffer.from(
@@ -344,7 +344,7 @@ test("a stream in both directions answers each message, and ends when the client
   await eventually("the handler is cancelled", () => log.includes("cancelled"));
 });
 
-test("a connection that closes lets the present calls end", async () => {
+test("a graceful HTTP/2 shutdown lets open calls finish", async () => {
   await using server = await serve();
   const encode = (watchId: number) =>
     Buffer.from(
@@ -378,7 +378,7 @@ async function askRaw(port: number, headers: http2.OutgoingHttpHeaders): Promise
   return answer;
 }
 
-test("what the server quotes of a request is cut, whatever characters it has", async () => {
+test("a grpc-message that quotes a long non-ASCII request header is truncated", async () => {
   await using server = await serve();
   const long = "\u00e9".repeat(8000);
   const type = { "content-type": "application/grpc" };
@@ -389,10 +389,10 @@ test("what the server quotes of a request is cut, whatever characters it has", a
   assert.ok(message.length > 4000 && message.length <= 4096, String(message.length));
   const compressed = await askRaw(server.port, { ...type, "grpc-encoding": long });
   assert.equal(compressed["grpc-status"], "12");
-  assert.equal(await callPut(server.client, "k"), 0n, "the server lives");
+  assert.equal(await callPut(server.client, "k"), 0n, "the server is still running");
 });
 
-test("an internal error while a client is served ends its connection, and no other", async () => {
+test("an internal error closes only the affected client's HTTP/2 connection", async () => {
   const failures: unknown[] = [];
   const broken = new TypeError("oh");
   const started = ({ name }: BoundMethod): void => {
@@ -407,10 +407,10 @@ test("an internal error while a client is served ends its connection, and no oth
   session.request(headers).on("error", () => undefined);
   await closed;
   assert.deepEqual(failures, [broken]);
-  assert.equal(await callPut(server.client, "k"), 0n, "the other client's connection lives");
+  assert.equal(await callPut(server.client, "k"), 0n, "the other client's connection is still usable");
 });
 
-test("what is no gRPC goes to the handlers of HTTP, and a compression that we do not have is refused", async () => {
+test("non-gRPC requests go to the HTTP handler, and an unsupported grpc-encoding is rejected", async () => {
   await using server = await serve();
   const ask = (headers: http2.OutgoingHttpHeaders) => askRaw(server.port, headers);
   assert.equal((await ask({ "content-type": "text/plain" }))[":status"], 404);
@@ -421,7 +421,7 @@ test("what is no gRPC goes to the handlers of HTTP, and a compression that we do
   assert.equal((await ask({ "content-type": "application/grpc" }))["grpc-status"], "13", "no message at all");
 });
 
-test("bytes that are no message are refused in the words of grpc-go, which has others for streams", async () => {
+test("malformed protobuf is rejected with grpc-go's error texts for unary and streaming calls", async () => {
   await using server = await serve();
   const bad = Buffer.from([0x0a, 9]);
   const same = (bytes: Buffer) => bytes;

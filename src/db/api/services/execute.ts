@@ -72,9 +72,9 @@ function resultOf<Type extends CommandResult["type"]>(
   type: Type,
 ): ResultOf<Type> | Refused {
   if ("isCut" in result) {
-    throw new LateError("resource-exhausted", `${WAS_APPLIED}, but the answer is too large`, { write: "applied" });
+    throw new LateError("resource-exhausted", `${WAS_APPLIED}, but the response is too large`, { write: "applied" });
   }
-  assert(isAnswerTo(result, type), "the answer is of the type of the command");
+  assert(isAnswerTo(result, type), "the result has the same type as the command");
   return result;
 }
 

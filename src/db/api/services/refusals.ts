@@ -19,9 +19,9 @@ const REFUSALS: Readonly<Record<StoreRefusal, readonly [code: RpcCode, text: str
   "counter-overflow": ["out-of-range", COUNTER_OVERFLOW],
   "txn-too-large": [
     "resource-exhausted",
-    "the transaction looks at more than 10,000,000 keys: split it, or read smaller ranges",
+    "the transaction scans more than 10,000,000 keys: split it, or read smaller ranges",
   ],
-  "answer-too-large": ["resource-exhausted", "the answer is too large: read smaller ranges, or without a transaction"],
+  "answer-too-large": ["resource-exhausted", "the response is too large: read smaller ranges, or read outside a transaction"],
   "store-replaced": ["unavailable", "the member installed a snapshot from the leader during this read; retry"],
 };
 

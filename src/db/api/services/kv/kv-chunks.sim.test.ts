@@ -42,7 +42,7 @@ function assertEncodes<Schema extends DescMessage>(
   message: MessageInitShape<Schema>,
 ): void {
   const expected = toBinary(schema, create(schema, message));
-  assert.ok(Buffer.concat([...encoded.chunks]).equals(expected), "the bytes that protobuf gives it");
+  assert.ok(Buffer.concat([...encoded.chunks]).equals(expected), "the bytes match the protobuf library's");
   assert.equal(encoded.length, expected.length);
   assert.equal([...jsonChunks(schema, encoded.chunks)].join(""), toJsonText(schema, message));
 }
@@ -94,7 +94,7 @@ function opMessage({ type, response }: ResponseOp): Of<typeof ResponseOpSchema> 
   return { response: { case: "responseDeleteRange", value } };
 }
 
-test("the answers to deletions and transactions are those messages, as bytes and as JSON", () => {
+test("chunked DeleteRange and Txn responses match the reference encoding in protobuf and JSON", () => {
   fc.assert(
     fc.property(header, number, records, (numbers, deleted, prevKvs) => {
       assertEncodes(DeleteRangeResponseSchema, finish(encodeDeletion({ revision: 1, deleted, prevKvs }, numbers)), {
@@ -121,7 +121,7 @@ class CountingEngine extends MemoryEngine {
   }
 }
 
-test("a large range is read and encoded in steps of few records", () => {
+test("a large range is read and encoded in steps of at most 500 records", () => {
   const engine = new CountingEngine();
   const store = new Store(engine);
   const count = 20_000;
@@ -150,7 +150,7 @@ test("a large range is read and encoded in steps of few records", () => {
 });
 
 for (const options of [{}, { keysOnly: true }, { sortOrder: "descend", limit: 5500 }] as const) {
-  test(`the length of a large range comes from the index, also after a restart: ${JSON.stringify(options)}`, () => {
+  test(`the length of a large range comes from the index, even after a restart: ${JSON.stringify(options)}`, () => {
     const engine = new CountingEngine();
     const written = new Store(engine);
     const [count, overwritten, lease] = [6000, 60, 2n ** 40n];
@@ -179,7 +179,7 @@ for (const options of [{}, { keysOnly: true }, { sortOrder: "descend", limit: 55
   });
 }
 
-test("a range that is too large for the memory is made while it is sent, all of one revision", () => {
+test("a very large range is encoded lazily at one revision, despite deletions and compaction", () => {
   const store = new Store(new MemoryEngine());
   const count = 2000;
   const key = (at: number): Buffer => Buffer.from(`k${String(at).padStart(4, "0")}`);

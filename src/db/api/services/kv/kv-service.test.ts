@@ -33,7 +33,7 @@ function storeAfter(changes: readonly AuthChange[]): { readonly store: Store; re
   return { store, auth };
 }
 
-test("a read that a snapshot interrupts needs the permission that the snapshot has", async (t) => {
+test("a read that is restarted by a snapshot install is authorized against the new permissions", async (t) => {
   const range = create(RangeRequestSchema, { ...EVERY_KEY, serializable: true });
   const txn = create(TxnRequestSchema, { success: [{ request: { case: "requestRange", value: range } }] });
   for (const [name, request] of [["Range", range] as const, ["Txn", txn] as const]) {

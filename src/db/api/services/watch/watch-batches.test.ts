@@ -24,7 +24,7 @@ const other = fc.constantFrom<WatchResponse>(
   { type: "compacted", watchId: 1, compactRevision: 1 },
 );
 
-test("joined responses hold the same events in the same order, and nothing overtakes what is no event", () => {
+test("watch batching preserves each watcher's events, and their order relative to other responses", () => {
   const responses = fc.array(fc.oneof({ weight: 8, arbitrary: events }, other), { maxLength: 60, size: "max" });
   let joinedOnes = 0;
   fc.assert(
@@ -61,7 +61,7 @@ test("joined responses hold the same events in the same order, and nothing overt
   assert.ok(joinedOnes > 100);
 });
 
-test("watchers that share the events of a revision each get them once", () => {
+test("watch batching delivers shared events exactly once to each watcher", () => {
   const revisions = [2, 3].map((revision) => {
     const kv = { key: Uint8Array.of(1), value: Uint8Array.of(), createRevision: 2, version: 1, lease: 0n };
     const events: WatcherEvent[] = [{ type: "put", kv: { ...kv, modRevision: revision } }];

@@ -9,7 +9,7 @@ import { prefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";
 import { eventsMessage, WatchEncoder, watchIdOf } from "./watch-encoding.ts";
 
-test("events have the bytes that protobuf gives them", () => {
+test("WatchEncoder produces the same bytes as the protobuf library", () => {
   const event = fc
     .tuple(fc.constantFrom("put" as const, "delete" as const), keyValue, fc.option(keyValue, { nil: undefined }))
     .map(([type, kv, prevKv]): WatcherEvent => ({ type, kv, ...(prevKv && { prevKv }) }));
@@ -33,7 +33,7 @@ test("events have the bytes that protobuf gives them", () => {
   );
 });
 
-test("many events are encoded in steps of 2,000 at most", () => {
+test("WatchEncoder encodes a long event list in steps of at most 2,000 events", () => {
   const kv = { key: Buffer.from("k"), value: Buffer.from("v"), createRevision: 1, version: 1, lease: 0n };
   const events = Array.from(
     { length: 20_000 },
