@@ -4,10 +4,7 @@ import { BlockingPolicy } from "./blocking-policy.ts";
 
 const KB = 1024;
 
-/**
- * Runs appends of these durations, each followed by an equally long idle time. Returns how many were allowed to
- * block.
- */
+/** Simulates appends of these durations, 1 ms apart. Returns how many were allowed to block. */
 function blocking(
   policy: BlockingPolicy,
   appends: readonly number[],

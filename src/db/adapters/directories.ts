@@ -20,7 +20,7 @@ export function makeDirectory(directory: string): void {
     try {
       mkdirSync(each, { mode: DIRECTORY_MODE });
     } catch (error) {
-      if (!existsSync(each)) throw error; // otherwise another process was faster
+      if (!existsSync(each)) throw error; // otherwise another process created it first
     }
     inheritOwnerNow(each);
     syncNow(path.dirname(each));

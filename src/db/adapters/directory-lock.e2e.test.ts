@@ -9,11 +9,11 @@ import { makeDirectory } from "./directories.ts";
 import { lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";
 
 const LOCK = 'const { lockDirectory } = await import(source + "directory-lock.ts"); await lockDirectory(directory);';
-/** What a version does that knows only the old locks. */
+/** Locks the directory as an older release does, with only the legacy lock. */
 const OLDER_LOCK = `const { takeLegacyLock } = await import(source + "legacy-lock.ts");
   if (await takeLegacyLock(directory + "/lock", "exclusive") === "held") process.exit(1);`;
 
-/** A process that takes the lock, says so and keeps it; `PATH` decides whether it finds flock(1). */
+/** Starts a process that acquires and holds the lock. `PATH` determines whether it finds flock(1). */
 async function holder(
   t: TestContext,
   directory: string,

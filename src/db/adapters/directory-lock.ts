@@ -37,8 +37,8 @@ export function isLockFile(name: string): boolean {
 }
 
 /**
- * Locks `directory`, which is created if it does not exist. Rejects with StorageError, one line, when another process
- * has locked it, also for reading, or when it cannot be locked.
+ * Locks `directory` exclusively, creating it if necessary. Rejects with a one-line StorageError if another process
+ * holds an exclusive or shared lock, or if locking fails.
  */
 export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   const holderFile = path.join(directory, HOLDER_FILE);
@@ -77,8 +77,9 @@ export async function lockDirectoryForReading(directory: string): Promise<Direct
 }
 
 /**
- * Locks an existing directory that holds no data, so that no earlier release uses it. Undefined if another process has
- * the lock, or tries at the same moment. Throws StorageError.
+ * Locks an existing directory without the legacy lock. Use this only for directories that hold no data, which earlier
+ * releases never lock. Returns undefined if another process holds the lock or is acquiring it at the same moment.
+ * Throws StorageError.
  */
 export function tryLockDirectory(directory: string): DirectoryLock | undefined {
   const database = tryLockDatabase(directory, "exclusive");
@@ -150,7 +151,7 @@ function unlock(database: DatabaseSync | undefined): void {
   database.close();
 }
 
-/** Best effort: only an error message needs this, so a full disk is no reason to fail. */
+/** Records this process as the holder. Errors such as a full disk are ignored: only an error message needs this. */
 function noteHolder(file: string): void {
   try {
     writeFileSync(file, `${process.pid} ${hostname()}\n`);

@@ -51,7 +51,7 @@ test("appends and background work run concurrently, and what was reported as don
   assert.equal(recovered.entries.length, 300);
 });
 
-/** A disk on which everything succeeds but the n-th operation of a kind, which says ENOSPC or EIO. */
+/** A disk on which operations of one type fail with `code` after the first `after` have succeeded. */
 class FailingDisk extends NodeDisk {
   #left: number;
   readonly #type: DiskOperation["type"];
@@ -171,7 +171,7 @@ test("what is appended with blocking calls is on the disk, too; what needs more 
     else blocked++;
     append.done();
   }
-  // Elsewhere a write alone isn't durable, so every append needs a sync.
+  // On systems other than Linux, a write alone isn't durable, so every append needs a sync.
   assert.ok(process.platform === "linux" ? blocked > 250 && blocked < 300 : blocked === 0, `${blocked} of 300`);
   await disk.close();
   assert.equal(Wal.open(new NodeDisk(directory), OPTIONS).recovered.entries.length, 300);

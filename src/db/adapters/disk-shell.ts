@@ -1,4 +1,4 @@
-// The executor of the log's disk operations. It has two lanes: appends, and background work.
+// Executes the WAL's disk operations in two independent lanes: one for appends and one for background work.
 
 import { isSystemError } from "../../base/index.ts";
 import { type DiskOperation, StorageError, type Work } from "../wal/index.ts";
@@ -41,7 +41,7 @@ export class DiskShell {
     this.events = events;
   }
 
-  /** Starts the work of Effects, and returns immediately. */
+  /** Starts the disk work from a replica's Effects, and returns immediately. */
   perform({
     append,
     background,
@@ -61,8 +61,9 @@ export class DiskShell {
   }
 
   /**
-   * Does an append with one blocking call, if it will probably be quick and the event loop is idle enough; returns how
-   * long it took. Undefined: nothing was done. Throws StorageError, as final as `failed`.
+   * Performs an append with one blocking call, if it is likely to be fast and the event loop is idle enough. Returns
+   * its duration in ms, or undefined if the append was not attempted. Throws StorageError, which is fatal like
+   * `DiskEvents.failed`.
    */
   appendNow({ operations }: Operations): number | undefined {
     const write = this.hasFailed ? undefined : this.disk.durableWriteOf(operations);

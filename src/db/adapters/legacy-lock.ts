@@ -5,15 +5,15 @@ import { spawnSync } from "node:child_process";
 import { closeSync, constants, fstatSync, openSync } from "node:fs";
 import net from "node:net";
 
-/** open(2) on macOS and the BSDs: take a lock, fail if there is another. Not among Node's constants. */
+/** Whether open(2) supports O_EXLOCK and O_SHLOCK, as on macOS and the BSDs. Node does not export these flags. */
 const HAS_OPEN_LOCKS = ["darwin", "freebsd", "openbsd", "netbsd"].includes(process.platform);
 const OPEN_LOCKS = { exclusive: 0x20, shared: 0x10 };
-/** flock(1) exits with this when another process has the lock. Short options: BusyBox knows no others. */
+/** The exit status of flock(1) if another process holds the lock. Pass only short options, for BusyBox. */
 const HELD_BY_ANOTHER = 1;
 
 type Mode = "exclusive" | "shared";
 
-/** "held": an older release is using the directory. */
+/** "held" means that an older release is using the directory. */
 export type LegacyLock = "held" | { release(): void };
 
 /** Takes every available legacy lock on `file`, which must exist. Throws a system error if it can't be opened. */

@@ -8,8 +8,8 @@ export const QUOTA_EXCEEDED = { errno: constants.errno.EDQUOT, text: "EDQUOT: di
 const UNNAMED_QUOTA_ERROR = new RegExp(`(Unknown system error -${QUOTA_EXCEEDED.errno}\\b(: )?)+`);
 
 /**
- * A StorageError "cannot `action`: `cause`". An error of the storage layer already has such a line, and is returned as
- * it is.
+ * Wraps `cause` in a StorageError with the message "cannot `action`: `cause`". Storage layer errors are returned
+ * unchanged.
  */
 export function storageError(action: string, cause: unknown): StorageError | CorruptionError | IncompatibleError {
   if (cause instanceof StorageError || cause instanceof CorruptionError || cause instanceof IncompatibleError)

@@ -17,7 +17,7 @@ test("on Linux, the clock counts the time of suspensions, whatever the wall cloc
   assert.equal(clock.now(), 1050);
   pass(3_600_000, ["wall", "uptime"]); // suspended
   assert.equal(clock.now(), 3_601_050);
-  pass(-7_200_000, ["wall"]); // set
+  pass(-7_200_000, ["wall"]); // the wall clock is set back
   assert.equal(clock.now(), 3_601_050);
   pass(20, ["monotonic", "wall", "uptime"]);
   assert.equal(clock.now(), 3_601_070);

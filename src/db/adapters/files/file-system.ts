@@ -1,4 +1,4 @@
-// The port to the small files and the directories of a member's start, and its implementation on Node.
+// The file system interface that a member uses for small files and directories at startup, and its Node implementation.
 
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { cp, lstat, readdir, rename, rm } from "node:fs/promises";
@@ -20,18 +20,18 @@ export interface FileSystem {
   sync(path: string): void;
   /** Renames atomically within one file system, and replaces any file of the new name. */
   rename(from: string, to: string): void;
-  /** Moves a file or a directory. Between file systems it copies, which takes long and isn't atomic. */
+  /** Moves a file or a directory. Between file systems it copies, which is slow and isn't atomic. */
   move(from: string, to: string): Promise<void>;
   remove(file: string): void;
   /** Creates a directory and its parents durably, unless it exists. */
   makeDirectory(directory: string): void;
-  /** Deletes a directory with all its files, if it exists. It takes long, and isn't atomic. */
+  /** Deletes a directory with all its files, if it exists. This is slow, and isn't atomic. */
   removeTree(directory: string): Promise<void>;
   /** The bytes that a file, or a directory with all its files, takes on disk. 0 if it doesn't exist. */
   sizeOf(path: string): Promise<number>;
   /** The free bytes of a directory's file system. */
   freeBytes(directory: string): number;
-  /** Distinguishes a directory from any other that is mounted over it, or takes its name. */
+  /** Returns an identifier that changes if the directory is replaced or another file system is mounted over it. */
   inodeOf(directory: string): string;
   /** When a file was last written, in ms since 1970. */
   modifiedMs(file: string): number;
@@ -42,7 +42,7 @@ const OWNER_ONLY = 0o600;
 const BLOCK_BYTES = 512;
 
 export const NODE_FILES: FileSystem = {
-  // Not existsSync, which takes an I/O error for a missing file.
+  // Don't use existsSync, which reports an I/O error as a missing file.
   exists: (path) => statSync(path, { throwIfNoEntry: false }) !== undefined,
   list: (directory) => readdirSync(directory),
   read: (file) => readFileSync(file, "utf8"),
@@ -50,7 +50,7 @@ export const NODE_FILES: FileSystem = {
     try {
       writeFileSync(file, text, { mode: OWNER_ONLY });
     } finally {
-      inheritOwnerNow(file); // a full disk leaves an empty one
+      inheritOwnerNow(file); // even a failed write may leave an empty file
     }
   },
   sync: syncNow,
@@ -82,7 +82,7 @@ async function inheritOwners(path: string): Promise<void> {
   if ((await lstat(path)).isDirectory()) for (const name of await readdir(path)) await inheritOwners(join(path, name));
 }
 
-/** A file may be deleted meanwhile. */
+/** Returns the disk usage of a path, ignoring files that are deleted during the scan. */
 async function sizeOf(path: string): Promise<number> {
   try {
     const stats = await lstat(path);

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 
-/** In the first meta page. */
+/** The offset of the page size in the first meta page. */
 const PAGE_SIZE_OFFSET = 48;
 
 const open = (file: string): LmdbFile => new LmdbFile(file, (error) => assert.fail(error));
@@ -13,7 +13,7 @@ const put = (file: LmdbFile, key: string): Promise<unknown> =>
   file.write([[{ table: "key", key: Buffer.from(key), value: Buffer.alloc(10_000) }]]).flushed;
 const keysOf = (file: LmdbFile): string => Buffer.concat(Array.from(file.range("key", {}), ([key]) => key)).toString();
 
-// Transactions write the two meta pages in turn, so each of them is the unsynced one once.
+// Transactions alternate between the two meta pages, so test with each page as the unsynced one.
 for (const keys of ["a", "ab"]) {
   test(`without a reboot, a file opens at the last of its ${keys.length} synced transactions`, async () => {
     const file = path.join(temporaryDirectory(), "1.mdb");

@@ -14,7 +14,7 @@ const PAGE_BYTES = 4096;
 const open = (file: string): LmdbFile => new LmdbFile(file, (error) => assert.fail(error));
 const rowsOf = (file: LmdbFile): Row[][] => TABLES.map((table) => [...file.range(table, {})]);
 
-/** Puts rows, some of several pages, and deletes a run of them again. That frees pages which were never written. */
+/** Generates puts, some with multi-page values, and deletes some again, which frees pages that were never written. */
 function drawTransaction(random: Prng, round: number): Write[] {
   const table = random.pick(TABLES);
   const puts = Array.from({ length: random.integer({ from: 1, to: 40 }) }, (_, n) => ({
@@ -28,7 +28,7 @@ function drawTransaction(random: Prng, round: number): Write[] {
   return [...puts, ...deletions];
 }
 
-/** The file after each transaction, closed. */
+/** Writes random transactions, and yields the closed file after each one. */
 async function* generatedFiles(name: string) {
   const random = new Prng(`${seed}/page-checks/${name}`);
   for (let round = 0; ; round++) {
@@ -83,7 +83,7 @@ test("a file that has lost only the end of a large value is refused", async () =
   const writer = open(file);
   const put = (bytes: number): Promise<unknown> =>
     writer.write([[{ table: "key", key: Buffer.from("k"), value: Buffer.alloc(bytes) }]]).flushed;
-  // The trees reuse the pages that these free. So only the large value is put at the end.
+  // These puts free pages for the trees to reuse, so that only the large value ends up at the end of the file.
   for (let round = 0; round < 20; round++) await put(round);
   await put(100 * PAGE_BYTES);
   await writer.close();

@@ -27,12 +27,12 @@ export interface OpenedState {
 }
 
 /**
- * lmdb's errors for a page that isn't what its tree says. BAD_TXN reports a row with impossible flags, or a read after
- * such a page: lmdb-js doesn't throw every error, and only a bad page invalidates a read transaction.
+ * Matches lmdb's errors for a corrupt page. BAD_TXN reports a row with impossible flags, or a read that follows a
+ * corrupt page: lmdb-js doesn't throw every error, and only a corrupt page invalidates a read transaction.
  */
 const BAD_PAGE = /\bMDB_(PAGE_NOTFOUND|CORRUPTED|INVALID|CURSOR_FULL|BAD_TXN)\b|^Invalid key size/;
 
-/** A CorruptionError if lmdb has thrown `error` for a damaged page of this file; otherwise `error`. */
+/** Converts an lmdb error about a corrupt page to a CorruptionError. Other errors are returned unchanged. */
 export function pageError(path: string, error: unknown): unknown {
   const isBadPage = error instanceof Error && BAD_PAGE.test(error.message);
   return isBadPage ? new CorruptionError(path, `the store is damaged: ${error.message}`) : error;
@@ -52,10 +52,10 @@ export function requireLmdb(path: string): void {
 }
 
 /**
- * Checks that the file has every page in use. Throws CorruptionError, or a system error.
+ * Checks that the file contains every page in use. Throws CorruptionError, or a system error.
  *
- * A sound file may end before its last page: lmdb counts a page that a transaction takes and frees again, but never
- * writes it. Only then are the trees read, to see whether they refer to a missing page.
+ * An intact file may end before its last page, because lmdb counts a page that a transaction allocates and frees again,
+ * but never writes it. Only for such a short file are the trees scanned for references to missing pages.
  */
 export function requireWhole(path: string, state: OpenedState): void {
   inspect(path, (descriptor, size) => {
@@ -71,8 +71,8 @@ export function requireWhole(path: string, state: OpenedState): void {
 }
 
 /**
- * Cuts off the pages that a failed transaction has written behind the last one that a meta page counts. The file must
- * be closed. Throws CorruptionError, or a system error.
+ * Truncates the pages that a failed transaction wrote beyond the last page recorded in the meta pages. The file must be
+ * closed. Throws CorruptionError, or a system error.
  */
 export function truncateUnused(path: string): void {
   requireLmdb(path);
@@ -84,14 +84,14 @@ export function truncateUnused(path: string): void {
   });
 }
 
-/** Whether all that `roots` lead to is among the first `pages` pages. */
+/** Whether every page reachable from `roots` is among the first `pages` pages. */
 function areWithin(
   roots: readonly number[],
   { pages, readPage }: { readonly pages: number; readonly readPage: (number: number) => Buffer },
 ): boolean {
   const unread = [...roots];
   for (let number = unread.pop(), read = 0; number !== undefined; number = unread.pop()) {
-    // More reads than pages: damage has made a cycle.
+    // More reads than pages means that corruption has created a cycle.
     if (number >= pages || ++read > pages) return false;
     const { children, overflowEnd } = referencesOf(readPage(number));
     if (overflowEnd > pages) return false;
@@ -100,7 +100,7 @@ function areWithin(
   return true;
 }
 
-/** The pages of trees that `page` refers to, and the page after the last one of its large values. */
+/** Returns the child pages of `page`, and the page number just past its last overflow page. */
 function referencesOf(page: Buffer): { readonly children: readonly number[]; readonly overflowEnd: number } {
   const isBranch = (page.readUInt16LE(PAGE.flags) & PAGE.branchFlag) !== 0;
   const children: number[] = [];

@@ -14,7 +14,7 @@ export class RowCopies {
 
   readonly values = {
     encode: (value: Uint8Array): Uint8Array => value,
-    /** `length` is a property of lmdb's buffer, which is longer. */
+    /** lmdb reuses a larger buffer, and sets its `length` property to the length of the value. */
     decode: (bytes: Uint8Array): Uint8Array => this.copy(bytes, 0, bytes.length),
   };
 

@@ -9,10 +9,11 @@
 //
 // The HMAC covers the role. Otherwise one side could reflect the other's proof.
 //
-// Before 0.3, a comment in the secret's file was a secret, too. A running cluster may depend on that: its members sign
-// with their first line, and a comment may be all that they share. So members still accept such a comment from each
-// other, but it admits no newcomer. A member whose first line is a comment sends two proofs. Older members read only
-// the first, by the comment. The second, by the real secret, is for members whose file no longer has the comment.
+// Releases before 0.3 treated comment lines in the secret file as secrets. A running cluster may depend on that: its
+// members sign with their first line, and a comment may be all that they share. So existing members still accept a
+// comment from each other, but a joining member needs a real secret. A member whose first line is a comment sends two
+// proofs. Older members read only the first, which uses the comment. The second uses the real secret, for members whose
+// file no longer has the comment.
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Runtime } from "./runtime.ts";
 
@@ -30,7 +31,7 @@ export interface ProofInput {
   readonly parts: readonly Uint8Array[];
 }
 
-/** The proofs that one side sends. One of them must hold. */
+/** The proofs that one side sends. At least one must be valid. */
 export type Proofs = readonly [Uint8Array] | readonly [Uint8Array, Uint8Array];
 
 interface SecretOptions {
@@ -43,17 +44,17 @@ export class ClusterSecret {
   /** These are `#` fields, so that logging or inspecting this object can't reveal them. */
   readonly #secrets: readonly [string, ...string[]];
   readonly #legacy: readonly string[];
-  /** Peers without a proof are refused. */
+  /** Whether peers without a proof are rejected. */
   readonly isRequired: boolean;
 
-  /** The first one is used for proofs, all are accepted: so the secret can be replaced while the members run. */
+  /** The first secret signs proofs and all are accepted, so that the secret can be rotated without downtime. */
   constructor(secrets: readonly [string, ...string[]], { isRequired, legacy = [] }: SecretOptions) {
     this.#secrets = secrets;
     this.#legacy = legacy;
     this.isRequired = isRequired;
   }
 
-  /** The proof by the real secret. A newcomer sends no other. */
+  /** Returns the proof for the real secret. A joining member sends only this proof. */
   prove(statement: ProofInput): Buffer {
     return hmac(this.#secrets[0], statement);
   }
@@ -64,12 +65,12 @@ export class ClusterSecret {
     return first === this.#secrets[0] ? [this.prove(statement)] : [hmac(first, statement), this.prove(statement)];
   }
 
-  /** Whether the proof was made with a real secret, and so admits a newcomer. */
+  /** Whether the proof was made with a real secret, as is required of a joining member. */
   isProven(proof: Uint8Array, statement: ProofInput): boolean {
     return this.#secrets.some((secret) => isSame(proof, hmac(secret, statement)));
   }
 
-  /** Whether the proofs suffice for a member, which may have made them with a comment. */
+  /** Whether the proofs are valid for an existing member, which may use a legacy comment line as its secret. */
   isProvenByMember(proofs: readonly Uint8Array[], statement: ProofInput): boolean {
     return [...this.#secrets, ...this.#legacy].some((secret) => {
       const expected = hmac(secret, statement);

@@ -3,7 +3,7 @@ import test, { type TestContext } from "node:test";
 import type { PeerMessage } from "../../replica/index.ts";
 import { CommitUpdates } from "./commit-updates.ts";
 
-/** Without `entry` it only says what is committed. */
+/** Builds an AppendEntries message. Without `entry`, it only updates the commit index. */
 function append({ commit, entry, term = 1 }: { commit: number; entry?: number; term?: number }): PeerMessage {
   const entries = entry === undefined ? [] : [{ index: entry, term, type: "no-op" as const }];
   const prevLogIndex = entry === undefined ? commit : entry - 1;

@@ -37,7 +37,7 @@ export class CommitUpdates {
   private last: AppendEntries | undefined;
   private held: AppendEntries | undefined;
   private timer: Timer | undefined;
-  /** When the pending update was produced; undefined: an append has followed. */
+  /** When the pending update was produced. Undefined once an append has followed it. */
   private readyAt: number | undefined;
   private followed = 0;
   private askedAt = Number.NEGATIVE_INFINITY;

@@ -10,7 +10,7 @@ import type { Address } from "./sockets.ts";
  * search domains.
  */
 const LOOKUP_MS_MAX = 10_000;
-/** From the end of the lookup to the answer to the hello. */
+/** The timeout from the end of the DNS lookup until the handshake response. */
 const CONNECT_MS_MAX = 3000;
 
 /** Destroys the socket if connecting takes too long. Returns a function that cancels the timeout. */

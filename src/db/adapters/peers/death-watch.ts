@@ -28,12 +28,12 @@ export class DeathWatch {
     this.call = "reached";
   }
 
-  /** That connection has ended. */
+  /** The outgoing connection has closed. */
   ended(): void {
     if (this.call === "reached") this.call = "ended";
   }
 
-  /** The peer's kernel has refused another one, at the same address. */
+  /** A new connection to the same address has failed with ECONNREFUSED. */
   refused(): void {
     if (this.call === "ended") this.call = "refused";
     this.judge();

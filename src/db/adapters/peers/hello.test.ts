@@ -1,4 +1,4 @@
-// Refusals in the handshake, and their messages.
+// Tests the rejections in the peer handshake, and their messages.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteWriter } from "../../../base/index.ts";

@@ -1,4 +1,4 @@
-// The handshake of a peer connection: the ids of cluster, caller and called member, and the protocol version. See
+// The peer handshake, which exchanges the cluster ID, both member IDs and the protocol version. See
 // docs/internals/peer-protocol.md.
 import { ByteReader, type ByteWriter, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
@@ -9,15 +9,15 @@ import type { Proofs } from "./cluster-secret.ts";
 export const PREAMBLE = Buffer.from("KEELPEER");
 
 /**
- * The versions of the protocol that this binary supports; they are those of the cluster
+ * The protocol versions that this binary supports. They are the same as the cluster versions
  * (src/db/replica/cluster/cluster-version.ts).
  */
 export const PROTOCOL_VERSION = { min: 1, max: NEWEST_VERSION } as const;
 
-/** From this version on the called member sends on the connection as well. */
+/** From this version on, the accepting member also sends on the connection. */
 export const BOTH_WAYS_VERSION = 2;
 
-/** From this version on a member keeps its bulk connection open, and the called member may send on it. */
+/** From this version on a member keeps its bulk connection open, and the accepting member may send on it. */
 export const OPEN_BULK_VERSION = 4;
 
 /**
@@ -57,7 +57,7 @@ export interface Opening {
   readonly isBound: boolean;
 }
 
-/** The called member's response to an Opening. It precedes the answer to the hello. */
+/** The accepting member's response to an Opening. It precedes the response to the hello. */
 export interface Challenge {
   readonly random: Uint8Array;
   readonly proofs: Proofs;

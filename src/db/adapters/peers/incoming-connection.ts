@@ -28,10 +28,10 @@ import type { StatisticsByPeer } from "./statistics.ts";
 
 /** The first bytes and the hello must arrive within this time. */
 const HELLO_MS_MAX = 5000;
-/** A peer that is silent for this many ping intervals is gone. */
+/** The connection is closed if the peer sends nothing for this many ping intervals. */
 const SILENT_INTERVALS_MAX = 15;
 const HELLO_BYTES_MAX = 4096;
-/** The log shows this much of the id that a refused caller claims. */
+/** The ID that a rejected peer claims is truncated to this length in the log. */
 const ID_CHARACTERS_MAX = 40;
 /** A caller that leaves so many pongs unread is disconnected. */
 const UNSENT_PONGS_MAX = 4096;
@@ -96,9 +96,7 @@ export function receiveConnection(socket: net.Socket, options: IncomingOptions):
   socket.on("data", first);
 }
 
-/**
- * Sends a caller the reason for its refusal, in HTTP or the peer protocol as appropriate, and closes the connection.
- */
+/** Sends the reason for the rejection, in HTTP or the peer protocol as appropriate, and closes the connection. */
 export function rejectConnection(socket: net.Socket, reason: string): void {
   const late = systemClock.after(HELLO_MS_MAX, () => socket.destroy());
   socket.on("close", () => late.cancel());
@@ -118,7 +116,7 @@ class IncomingConnection {
   private candidate: { readonly hello: Hello; readonly proof: ResponderProof } | undefined;
   /** Set once the peer is accepted. */
   private hello: Hello | undefined;
-  /** The last pong: the caller's clock in it, and when it was written. */
+  /** The peer's timestamp in the last pong, and the local time at which that pong was written. */
   private lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
   /** Counted separately from the messages that this member may send on the same connection. */
   private unsentPongs = 0;
@@ -141,7 +139,7 @@ class IncomingConnection {
       if (this.hello !== undefined) this.receiveFrame(body, this.hello);
       else if (this.candidate !== undefined) this.receiveProof(body, this.candidate);
       else this.receiveHello(body);
-      // Closed, or refused: a caller has one attempt.
+      // Stop if the connection was closed or rejected. A peer gets only one handshake attempt per connection.
       if (this.socket.destroyed || this.socket.writableEnded) return;
     }
     this.options.budget.hold(this.socket, this.reader.unfinishedBytes);
@@ -195,8 +193,8 @@ class IncomingConnection {
   }
 
   /**
-   * Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until
-   * TCP gives up.
+   * Closes the connection when the peer stops sending. The socket's own timeout would count writes as activity, and
+   * this member may keep sending on a dead connection until TCP gives up.
    */
   private closeWhenSilent(): void {
     const timer = this.options.runtime.clock.every(this.options.pingIntervalMs, () => {
@@ -219,8 +217,8 @@ class IncomingConnection {
   }
 
   /**
-   * The caller's pings may queue behind its entries for a long time. While those arrive, it must not conclude that this
-   * member is silent.
+   * Repeats the last pong while data keeps arriving. The peer's pings may be queued behind its entries for a long time,
+   * and it must not conclude that this member is unresponsive.
    */
   private repeatPong(): void {
     const last = this.lastPong;

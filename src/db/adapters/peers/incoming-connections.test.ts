@@ -17,7 +17,7 @@ const PING_FRAME = frameOf((writer) => {
   writer.float64(0);
 });
 
-/** Member a, which member b calls. */
+/** Sets up member a to accept connections from member b. */
 function callee(t: TestContext) {
   const clock = new RunClock();
   const lost: net.Socket[] = [];

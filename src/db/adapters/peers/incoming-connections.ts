@@ -27,7 +27,7 @@ export interface IncomingConnectionsOptions extends Omit<IncomingOptions, "onHel
 export class IncomingConnections {
   private readonly options: IncomingConnectionsOptions;
   private readonly sockets = new Set<net.Socket>();
-  /** The oldest first. */
+  /** Connections that have not completed a handshake, oldest first. */
   private readonly unknown = new Set<net.Socket>();
   private readonly newest = new Map<string, PeerConnection>();
   /** Refusals that were logged, and when. */

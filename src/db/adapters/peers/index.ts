@@ -1,4 +1,4 @@
-// The peer port. It has an index of its own, so that a simulation loads it without the storage engine.
+// The peer transport. It has its own index so that a simulation can load it without the storage engine.
 export { ClusterSecret, freshBytes } from "./cluster-secret.ts";
 export { bodyOf, PeerFrameReader } from "./frames.ts";
 export { type LaneName, PING, PONG, PREAMBLE, readHello } from "./hello.ts";

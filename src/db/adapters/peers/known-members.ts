@@ -1,12 +1,12 @@
-// The members that may connect to the peer port. Ids decide, never addresses. This prevents accidents, not attacks:
+// Decides which members may connect to the peer port, by ID and never by address. This prevents accidents, not attacks:
 // proof of identity needs TLS.
 //
-//   Members 1, 2, 3. While 3 is down, 4 joins and is elected. When 3 returns, its log doesn't contain 4, yet 3 must
-//   accept 4 as its leader
-//   (dissertation §4.1). So 3 asks the members that it knows for their lists, and accepts the members in them.
+// Consider members 1, 2 and 3. While 3 is down, 4 joins and is elected. When 3 returns, its log doesn't contain 4, yet
+// 3 must accept 4 as its leader (dissertation §4.1). So 3 asks the members that it knows for their member lists, and
+// accepts the members in those lists.
 //
-//   If 1 and 2 were replaced meanwhile, 3 has no member left to ask. Then it accepts any caller of its cluster:
-//   otherwise it could never rejoin.
+// If 1 and 2 were replaced meanwhile, 3 has no member left to ask. It then accepts any peer with its cluster ID,
+// because otherwise it could never rejoin.
 import type { Clock } from "../../../base/index.ts";
 import { type ClusterMember, memberIdOf } from "../../replica/index.ts";
 import type { HelloRefusal } from "./hello.ts";
@@ -31,7 +31,7 @@ export interface KnownMembersOptions {
   /** The members that this one knows, with their addresses. */
   readonly members: () => readonly MemberAddress[];
   readonly wasRemoved: (id: bigint) => boolean;
-  /** Returns the reports that arrive in time. */
+  /** Requests the member lists of these peers, and returns those that arrive in time. */
   readonly ask: (peerUrls: readonly string[]) => Promise<readonly MemberList[]>;
   /** `introduced` has changed. */
   readonly onChange: () => void;
@@ -49,13 +49,13 @@ export class KnownMembers {
     this.#options = options;
   }
 
-  /** Members that aren't in this member's log yet, but in the lists of those that are. */
+  /** Members that are not in this member's log yet, but that its peers have listed. */
   get introduced(): readonly ClusterMember[] {
     const known = new Set(this.#options.members().map(({ id }) => id));
     return this.#introduced.filter(({ id }) => !known.has(id) && !this.#options.wasRemoved(id));
   }
 
-  /** Why a caller with this id is refused; undefined: it is a member. */
+  /** Returns the reason to reject a peer with this ID, or undefined if the peer is a member. */
   refusalOf(from: string): HelloRefusal | undefined {
     if (!/^[0-9a-f]{1,16}$/.test(from)) return { refusal: "that is no member id", reason: "other" };
     const id = memberIdOf(from);
@@ -89,8 +89,8 @@ export class KnownMembers {
 }
 
 /**
- * The applied `members` and their addresses. Includes those that this member found when it joined, until its log has
- * its address: a restored store has ids, but no URLs yet.
+ * Returns the applied `members` with their addresses. Until they include this member's own address, the members found
+ * while joining are added, because a restored store has IDs but no URLs yet.
  */
 export function locatedMembers(
   members: readonly MemberAddress[],
@@ -101,7 +101,7 @@ export function locatedMembers(
   return isUpToDate ? members : [...members, ...foundMembers, ...located];
 }
 
-/** A caller without an address: it can be answered only on its own connection. */
+/** A peer without a known address, which can be reached only over the connection that it opened. */
 function unlocated(id: bigint): ClusterMember {
   return { id, name: "", peerUrls: [], clientUrls: [], isLearner: false };
 }

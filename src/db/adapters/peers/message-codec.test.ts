@@ -166,7 +166,7 @@ function encoded(message: PeerMessage): Buffer {
   return all;
 }
 
-/** Equal whatever kind of Uint8Array holds the bytes. */
+/** Normalizes a message, so that Buffers and Uint8Arrays with the same bytes compare equal. */
 function plain(message: PeerMessage): unknown {
   return JSON.parse(
     JSON.stringify(message, (_, value: unknown) => (typeof value === "bigint" ? `${value}n` : plainValue(value))),
@@ -226,7 +226,7 @@ test(`flipped bits and random bytes give a message of the right form or an error
         damaged[at] = (damaged[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
         const decoded = decodeMessage(damaged, envelope);
         if ("wrong" in decoded) refused++;
-        // What is taken for a message is one: it can be written again.
+        // An accepted message must be well-formed enough to be encoded again.
         else assert.deepEqual(encoded(decoded.message).length, damaged.length);
       }
     }),
@@ -298,7 +298,7 @@ test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_S
       found.push(...reader.push(stream.subarray(from, to)));
       from = to;
     }
-    // A damaged length may ask for more than there is: then the frame is waited for, and never taken.
+    // A corrupt length may exceed the remaining input. The reader then keeps waiting and never delivers the frame.
     if (isDamaged) assert.ok(found.length < bodies.length);
     else assert.equal(reader.wrong, undefined);
     for (const [number, body] of found.entries())

@@ -133,12 +133,12 @@ export class OutgoingLane {
     this.connect();
   }
 
-  /** Since when the peer has responded; undefined: it doesn't respond. */
+  /** The time since which the peer has been responsive, or undefined if it is not responding. */
   get readySince(): number | undefined {
     return this._readySince ?? this.returnPath?.activeSince;
   }
 
-  /** For how long no data has arrived from the peer; undefined: there is no connection. */
+  /** The time since data last arrived from the peer, or undefined if there is no connection. */
   get silentForMs(): number | undefined {
     const heardMs = this.state === "ready" ? this.heardMs : this.returnPath?.heardMs;
     return heardMs === undefined ? undefined : this.clock.now() - heardMs;
@@ -164,7 +164,7 @@ export class OutgoingLane {
     if (this.state === "ready") this.requireVersion();
   }
 
-  /** The peer has shown that it is running: retries immediately. */
+  /** Reconnects immediately. Call this when the peer is known to be running. */
   wake(): void {
     if (this.state !== "waiting") return;
     this.backoffMs = FIRST_BACKOFF_MS;
@@ -172,8 +172,8 @@ export class OutgoingLane {
   }
 
   /**
-   * The peer's own connection to this member, for peers that can't be called. Undefined: there is none that carries
-   * messages both ways.
+   * Sets the incoming connection to use if the peer cannot be dialed. Pass undefined if there is no incoming connection
+   * that carries messages in both directions.
    */
   setReturnPath(path: ReturnPath | undefined): void {
     this.returnPath = path;

@@ -1,4 +1,4 @@
-// Callers that write the protocol's bytes themselves: older versions, broken programs and strangers.
+// Tests the peer port with raw sockets that act as older releases, buggy peers and non-members.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -149,7 +149,7 @@ test(`with a secret, only the right proof gets a message accepted (KEELSON_SEED=
   );
 });
 
-/** Calls `member` as "b" on the urgent lane, as a program of `version` would. */
+/** Connects to a member as "b" on the urgent lane, like a release with protocol `version`. */
 function callAs(t: TestContext, { url }: Member, version: number): net.Socket {
   const socket = net.connect(Number(new URL(url).port), LOCALHOST).on("error", () => undefined);
   t.after(() => socket.destroy());
@@ -157,7 +157,7 @@ function callAs(t: TestContext, { url }: Member, version: number): net.Socket {
   return socket;
 }
 
-/** What a member sends first to the peer `to`: preamble, hello, and after the answer a message. */
+/** Records the first bytes that a member sends to the peer `to`: the preamble, the hello and one message. */
 async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   const real = await start(t, to);
   const caller = await start(t, "b");
@@ -178,8 +178,8 @@ async function recordCall(t: TestContext, to: string): Promise<Buffer> {
 }
 
 /**
- * Calls member "a" as "b", up to the challenge. `parts`: what the proofs cover; `theirs`: the proof of the called
- * member.
+ * Connects to member "a" as "b" and reads the challenge. In the result, `parts` is the data that the proofs cover, and
+ * `theirs` is the proof of "a".
  */
 async function challenged({ url }: Member, random: Prng) {
   const socket = net.connect(Number(new URL(url).port), LOCALHOST).on("error", () => undefined);

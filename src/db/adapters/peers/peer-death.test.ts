@@ -1,4 +1,4 @@
-// Evidence that a peer's process has ended.
+// Tests the detection of a peer process that has exited.
 import assert from "node:assert/strict";
 import type net from "node:net";
 import test from "node:test";
@@ -73,7 +73,7 @@ test("a network that resets all connections again and again is no death; a peer 
     for (const socket of accepted.splice(0)) if (!socket.destroyed) socket.resetAndDestroy();
   }
   assert.deepEqual(dead, []);
-  // An answer of b shows that a's own connection is accepted, not only the one that b made.
+  // A pong from b shows that a's outgoing connection is established, not just the incoming one.
   answering.length = 0;
   await eventually("b answers a ping", () => answering.includes("b"));
   b.transport.close();

@@ -1,4 +1,4 @@
-// The two connections to a peer: full links, dead connections, and peers that can't be called.
+// Tests the urgent and bulk connections to a peer with saturated links, dead connections and unreachable peers.
 import assert from "node:assert/strict";
 import test from "node:test";
 import {
@@ -23,7 +23,7 @@ for (const isCallable of [true, false]) {
     if (!isCallable) b.transport.setPeers(new Map([["a", [await narrowLinkTo(t, a)]]]));
     await bothLanes(a, b);
     const forwarded = { from: "a", to: "b", term: 1, incarnation: 1, batch: 1, proposals: [] };
-    // More than the kernel's buffers hold, and many ping intervals long.
+    // This exceeds the kernel's buffers, and takes many ping intervals to send.
     const bulk = [heartbeat("a", "b", 1, 16_000_000), chunk("a", "b", 0), heartbeat("a", "b", 2)];
     a.transport.send([...bulk, { type: "ProposalsForwarded", ...forwarded }]);
     a.transport.send([{ ...heartbeat("a", "b", 3), mayOvertake: true }, VOTE]);
@@ -81,7 +81,7 @@ test("the round trip is measured; a peer that falls silent is given up", async (
   a.transport.setPeers(new Map([["b", [b.url]]]));
   await eventually("three round trips", () => trips.length >= 3);
   assert.ok(trips.every((seconds) => seconds >= 0 && seconds < 60));
-  // Greets as b does and then is silent, like a member that is stopped, or behind a cut wire.
+  // The proxy forwards b's handshake and then nothing else, like a paused or partitioned member.
   const silent = await proxyTo(t, b, (caller) => (bytes, { to }) => {
     if (to !== caller || caller.bytesWritten === 0) to.write(bytes);
   });

@@ -1,4 +1,4 @@
-// Members that refuse each other: for their cluster, their id or their version, or because one is starting.
+// Tests peers that reject each other because of the cluster ID, member ID or version, or during startup.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -57,7 +57,7 @@ test("a member that does not support the cluster version is refused, and both si
     `the cluster has version ${NEWEST_VERSION + 1}, the refused member supports version ${NEWEST_VERSION} only: start that member with a newer program`,
   );
   await eventually("both sides say why", () => why.test(a.log.join()) && why.test(b.log.join()));
-  // The line may be there before the other side's connection has closed.
+  // The message may be logged before the other side's connection has closed.
   const areApart = () => a.transport.activeSince("b") === undefined && b.transport.activeSince("a") === undefined;
   await eventually("no connection is left", areApart);
 });

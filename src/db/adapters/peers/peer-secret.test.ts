@@ -1,4 +1,4 @@
-// Members recognize each other by a secret that never crosses the wire.
+// Tests peer authentication with a shared secret that is never transmitted.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -37,7 +37,7 @@ async function start(t: TestContext, id: string, secret: ClusterSecret | undefin
   return { transport, port: transport.addresses[0]?.port ?? 0, log };
 }
 
-/** The first lines that both sides log when `a` calls `b`; undefined: nothing. */
+/** Connects `a` to `b`, and returns the first line that each side logs, if any. */
 async function call(
   t: TestContext,
   own: ClusterSecret | undefined,

@@ -53,7 +53,7 @@ export class ResponderProof {
   readonly #secret: ClusterSecret;
   readonly #parts: readonly Uint8Array[];
 
-  /** `hello`: as it was received. */
+  /** `hello` is the message as it was received. */
   constructor(
     secret: ClusterSecret,
     socket: net.Socket,

@@ -157,7 +157,7 @@ function writeEntry(writer: ByteWriter, entry: Entry): void {
   }
 }
 
-// Appends and their answers are frequent, so they are built without spreads: those take longer than all the reading.
+// AppendEntries and its response are frequent, so they avoid object spreads, which cost more than the decoding.
 function readAppendEntries(reader: ByteReader, { from, to, term }: RaftEnvelope): AppendEntries {
   const sentAt = reader.finite();
   const round = reader.integer();

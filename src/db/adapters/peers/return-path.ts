@@ -25,7 +25,7 @@ export class ReturnPath {
   /** When data last arrived. */
   heardMs: number;
 
-  /** The peer pings; after `silenceMsMax` without anything from it, it counts as gone. */
+  /** The peer sends pings, so it is considered inactive after `silenceMsMax` without any data. */
   constructor({ socket, lane }: PeerConnection, silenceMsMax: number, clock: Clock) {
     this.socket = socket;
     this.lane = lane;

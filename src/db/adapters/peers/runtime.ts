@@ -1,4 +1,4 @@
-// The clock and the randomness of the peer port. A server uses Node's, and a simulation passes those of its seed.
+// The clock and random source of the peer transport. A server uses Node's, and a simulation passes seeded ones.
 import { randomBytes } from "node:crypto";
 import type { Clock } from "../../../base/index.ts";
 import { systemClock } from "../system-clock.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SilenceWatch } from "./silence-watch.ts";
 
-/** The number of the ping that finds the connection dead. `written`: the bytes before each ping. */
+/** Counts pings until the connection is declared dead. `written` returns the bytes written before each ping. */
 function pingsUntilDead(watch: SilenceWatch, written: (ping: number) => number): number {
   let pings = 0;
   while (!watch.isDead) watch.pinged(written(++pings));

@@ -21,7 +21,7 @@ export class SilenceWatch {
   private bytesWritten = 0;
   private silentPings = 0;
 
-  /** `version`: the one agreed on with the peer. */
+  /** `version` is the negotiated protocol version. */
   constructor(version: number) {
     this.bytesAhead = version < OPEN_BULK_VERSION ? [] : undefined;
   }
@@ -31,7 +31,7 @@ export class SilenceWatch {
     return this.silentPings > SILENT_PINGS_MAX + extraPings;
   }
 
-  /** A ping is due. `bytesWritten`: all that was written to the connection before it. */
+  /** Records a ping. `bytesWritten` is the total number of bytes written to the connection before it. */
   pinged(bytesWritten: number): void {
     this.silentPings++;
     this.bytesAhead?.push(bytesWritten - this.bytesWritten);

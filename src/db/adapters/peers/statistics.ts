@@ -11,9 +11,9 @@ export interface PeerStatistics {
   droppedMessages: number;
   /** Connections to the peer that could not be made, or broke. */
   sendFailures: number;
-  /** Established connections for heartbeats to the peer that ended. */
+  /** The number of times that an established urgent connection to the peer was lost. */
   disconnects: number;
-  /** Connections from the peer that broke, or were closed because of what arrived. */
+  /** Connections from the peer that broke, or were closed because of invalid input. */
   receiveFailures: number;
 }
 

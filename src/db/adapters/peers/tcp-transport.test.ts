@@ -88,7 +88,7 @@ test("what cannot be sent is dropped and counted; a peer that comes back is foun
   await eventually("a message arrives", () => again.received.length > 0);
 });
 
-/** Calls a peer with sockets that all fail, and requires a new attempt of each lane after every interval. */
+/** Dials a peer with sockets that all fail, and asserts that each lane retries after every interval. */
 async function requireAttempts(t: TestContext, intervalMs: number, open: PeerSockets["connect"]): Promise<void> {
   const attempts: Promise<unknown>[] = [];
   const connect: PeerSockets["connect"] = (address, ready) => {
@@ -176,5 +176,5 @@ test("close() leaves nothing open, also if a peer answers a connection attempt j
   socket.write(frameOf((writer) => writeHelloAnswer(writer, { version: 1 })));
   await closed;
   await sleep(10);
-  assert.ok(timers() <= before); // one of an earlier test may have ended meanwhile
+  assert.ok(timers() <= before); // a timer from an earlier test may have expired meanwhile
 });

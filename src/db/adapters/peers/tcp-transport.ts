@@ -25,12 +25,12 @@ const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
 
 export interface TransportOptions {
-  /** Both may change while `isStarting`. */
+  /** The cluster ID and the member ID may change while `isStarting` returns true. */
   readonly clusterId: bigint;
   readonly memberId: NodeId;
   /** Addresses to listen on. Port 0 chooses a free one, see `addresses`. */
   readonly listen: readonly Address[];
-  /** Receives a well-formed message from an accepted peer. If it returns a fault, the connection is closed. */
+  /** Receives a well-formed message from an accepted peer. If it returns an error, the connection is closed. */
   readonly onMessage: (message: PeerMessage) => string | undefined;
   readonly log: (level: "info" | "warn", text: string, event?: "peer-unreachable") => void;
   /** A member's name, if it is known, for warnings. */
@@ -41,11 +41,11 @@ export interface TransportOptions {
   readonly refuses?: (from: NodeId) => HelloRefusal | undefined;
   /** A peer says that this member was removed from the cluster. */
   readonly onRemoved?: () => void;
-  /** A peer has connected, or answered. `version`: the newest that both support. Called before its first message. */
+  /** Called with the negotiated protocol version after each handshake, before the connection's first message. */
   readonly onVersion?: (peer: NodeId, version: number) => void;
   /** A peer's process has died: see death-watch.ts. */
   readonly onDied?: (peer: NodeId) => void;
-  /** The time that a peer took to answer. */
+  /** Reports the round-trip time of a ping. */
   readonly onRoundTrip?: (peer: NodeId, seconds: number) => void;
   /** Receives connections that begin like HTTP, with their first bytes unread. Without it they are closed. */
   readonly onHttp?: (socket: net.Socket) => void;
@@ -54,7 +54,7 @@ export interface TransportOptions {
   readonly runtime?: Runtime;
   /** Returns the cluster's current shared secret. */
   readonly secret?: () => ClusterSecret | undefined;
-  /** The interval of pings; after five without an answer, the connection is replaced. Default 1000. */
+  /** The interval of pings; after five without a response, the connection is replaced. Default 1000. */
   readonly pingIntervalMs?: number;
 }
 
@@ -72,10 +72,10 @@ export class TcpTransport {
   private readonly peers = new Map<NodeId, Peer>();
   private readonly budget = new FrameBudget((text) => this.options.log("warn", text));
   private readonly incoming: IncomingConnections;
-  /** Connections from peers, for answers to those that can't be called. */
+  /** Incoming connections, which are used for sending to peers that cannot be dialed. */
   private readonly returnPaths = new Map<NodeId, Partial<Record<LaneName, ReturnPath | undefined>>>();
   private readonly deathWatches = new Map<NodeId, DeathWatch>();
-  /** Members that don't support it are refused. */
+  /** Members that don't support this version are rejected. */
   private clusterVersion = 1;
 
   private constructor(options: TransportOptions, servers: readonly net.Server[]) {
@@ -165,12 +165,15 @@ export class TcpTransport {
     for (const lane of lanes) lane.flush();
   }
 
-  /** Since when (by the runtime's clock) the peer has responded without interruption; undefined: it doesn't respond. */
+  /** Returns the time (on the runtime's clock) since which the peer has been responsive, or undefined if it is not. */
   activeSince(peer: NodeId): number | undefined {
     return this.peers.get(peer)?.urgent.readySince;
   }
 
-  /** Grows beyond the interval of pings long before a silent connection is replaced. Undefined: there is none. */
+  /**
+   * Returns the time since data last arrived from the peer, or undefined if there is no connection. This reveals an
+   * unresponsive peer long before its connection is replaced.
+   */
   silentForMs(peer: NodeId): number | undefined {
     return this.peers.get(peer)?.urgent.silentForMs;
   }
@@ -270,7 +273,7 @@ export class TcpTransport {
     this.peers.get(peer)?.[lane].setReturnPath(path);
   }
 
-  /** Returns what is wrong with a message. */
+  /** Decodes and delivers a message. Returns an error text if the message is invalid. */
   private receive(from: NodeId, body: Uint8Array): string | undefined {
     const decoded = decodeMessage(body, { from, to: this.options.memberId });
     if ("wrong" in decoded) return decoded.wrong;
@@ -311,7 +314,7 @@ export class TcpTransport {
             new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs, this.runtime.clock),
           );
         this.options.onVersion?.(from, version);
-        for (const own of LANES) this.peers.get(from)?.[own].wake(); // it can probably be called now
+        for (const own of LANES) this.peers.get(from)?.[own].wake(); // the peer is probably reachable now
       },
       onLost: (connection) => {
         if (connection.lane === "urgent") this.deathWatchOf(connection.from).disconnected();

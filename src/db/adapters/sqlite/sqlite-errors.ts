@@ -13,7 +13,7 @@ export const SQLITE_NOTADB = "file is not a database";
 const SQLITE_FULL = "database or disk is full";
 const SQLITE_IOERR = "disk I/O error";
 const SQLITE_CANTOPEN = "unable to open database file";
-/** A damaged page, header or schema. */
+/** The messages for a corrupt page, header or schema. */
 const DAMAGE_TEXTS = [
   SQLITE_NOTADB,
   "database disk image is malformed",

@@ -116,7 +116,7 @@ export class SqliteReader implements EngineReader {
       }
       const lastKey = rows[limit - 1]?.[0];
       if (lastKey === undefined) return;
-      // A damaged index could otherwise cause an endless loop.
+      // A corrupt index could otherwise cause an endless loop.
       if (compareBytes(lastKey, start) < 0) throw damageError(this.path, "its rows are out of order");
       start = Uint8Array.of(...lastKey, 0);
     }
@@ -136,7 +136,7 @@ export class SqliteReader implements EngineReader {
     return { bytesOnDisk, bytesInUse: bytesOnDisk - freePages * PAGE_BYTES, checkpointBytes };
   }
 
-  /** Checks the list of unused pages. Only writes use that list, so reading the rows would not reveal its damage. */
+  /** Checks the list of unused pages. Only writes use that list, so reading the rows would not reveal corruption. */
   verifyFreeList(): void {
     const [result] = this.query<[string]>("PRAGMA quick_check(sqlite_schema)");
     if (result !== "ok") throw damageError(this.path, "its list of free pages or its schema is invalid");

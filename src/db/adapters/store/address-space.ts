@@ -41,7 +41,7 @@ export function requireAddressSpace(bytes: number): void {
   throw new Error(`the address space is too small to map it; raise ulimit -v (LimitAS) to at least ${neededKib} KiB`);
 }
 
-/** Empty on other systems than Linux. */
+/** Reads a file in /proc/self. Returns an empty string on systems other than Linux. */
 function readOwn(file: "limits" | "status"): string {
   try {
     return readFileSync(`/proc/self/${file}`, "utf8");

@@ -46,7 +46,7 @@ export async function copyRows(source: EngineReader, builder: FileBuilder, befor
 }
 
 /**
- * Reads a finished copy, and rejects unless it has exactly the rows of `source`. A damaged copy never causes a
+ * Reads a finished copy, and rejects unless it has exactly the rows of `source`. A corrupt copy never causes a
  * CorruptionError, because the store in use is intact. `beforeBatch` can abort the comparison by throwing.
  */
 export async function verifyCopy(

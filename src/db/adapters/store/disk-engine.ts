@@ -161,7 +161,7 @@ export class DiskEngine implements Engine {
   }
 
   /**
-   * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile
+   * Frees unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile
    * wait. Rejects with StorageError if the copy can't be made, or would leave less than `reserveBytes` free; the
    * engine then continues with the old file. A failure to switch to the finished copy also goes to `onFailure`.
    */

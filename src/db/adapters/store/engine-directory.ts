@@ -1,4 +1,4 @@
-// The Engines port on disk: a directory with one engine per subdirectory, and a version file that names its member.
+// Implements Engines on disk: one subdirectory per engine, and a version file that identifies the owning member.
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { assert } from "../../../base/index.ts";

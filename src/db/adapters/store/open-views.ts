@@ -42,7 +42,7 @@ export class OpenViews {
     for (const state of this.views.values()) if (state.file === file) state.status = "deleted";
   }
 
-  /** Aborts the views that threaten the disk. Call it before each transaction. */
+  /** Aborts the views that could fill the disk. Call it before each transaction. */
   beforeWrite(file: StoreFile): void {
     this.abortIfThreatening(file);
     for (const state of this.views.values()) if (state.file === file) state.status = "outdated";

@@ -1,9 +1,7 @@
 // The rows of commits that aren't visible in the storage engine's file yet. Reads see them on top of the file.
 import { COMMIT_BYTES, compareBytes, DELETION_DISK_BYTES, type Table, type Write } from "../../mvcc/index.ts";
 
-/**
- * The most rows that commits may have together in one transaction, because passing a row to a thread takes up to 2 us.
- */
+/** The row limit for combining commits into one transaction. Passing a row to the writer takes up to 2 us. */
 const TRANSACTION_ROWS_MAX = 5000;
 
 /**

@@ -19,7 +19,7 @@ export interface Written {
   readonly flushed: Promise<unknown>;
 }
 
-/** An open database file. Reads throw CorruptionError for a damaged page, and StorageError for other failures. */
+/** An open database file. Reads throw CorruptionError for a corrupt page, and StorageError for other failures. */
 export interface StoreFile extends EngineReader {
   readonly path: string;
   /** Writes the commits as one transaction, on another thread. Wait for `flushed` before the next call. */

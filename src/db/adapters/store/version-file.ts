@@ -19,14 +19,14 @@ const LMDB_VERSION = 2;
 export const SQLITE_VERSION = 3;
 const FILE_MODE = 0o600;
 
-/** Fields are only ever added: every version can read these. Ids in hexadecimal digits. */
+/** Fields are only ever added, so every release can read these. The IDs are hexadecimal. */
 const CONTENT = z.object({ product: z.string(), version: z.int(), clusterId: z.string(), memberId: z.string() });
 const PRODUCT = "keelson store";
 
 /**
  * Checks the version file of `directory`, or writes one if the directory is empty. Returns the format version. Throws
  * IncompatibleError if the directory has a newer format, belongs to another member or isn't a store, and
- * CorruptionError if the file is damaged. System errors pass through.
+ * CorruptionError if the file is corrupt. System errors pass through.
  */
 export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): number {
   const file = path.join(directory, VERSION_FILE);
