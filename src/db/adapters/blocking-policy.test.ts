@@ -21,29 +21,29 @@ function blocking(
   return count;
 }
 
-test("appends block only after some quick ones, and not after a slow one", () => {
+test("WAL appends may block after a run of fast appends, and stop blocking after a slow one", () => {
   const policy = new BlockingPolicy();
   assert.equal(blocking(policy, Array(8).fill(0.2)), 0);
   assert.equal(blocking(policy, Array(20).fill(0.2), { from: 1000 }), 20);
   assert.equal(
     blocking(policy, [50, ...Array(58).fill(0.2)], { from: 2000 }),
     1,
-    "the slow one itself, and none of the next",
+    "only the slow append blocks",
   );
   assert.equal(blocking(policy, [0.2], { from: 3000 }), 1);
 });
 
-test("a disk that is always slow never blocks", () => {
+test("WAL appends never block on a consistently slow disk", () => {
   assert.equal(blocking(new BlockingPolicy(), Array(1000).fill(5)), 0);
 });
 
-test("a busy event loop does not wait, nor does a large record", () => {
+test("WAL appends do not block if the event loop is busy or the record is large", () => {
   const policy = new BlockingPolicy();
   blocking(policy, Array(8).fill(0.2));
   assert.equal(
     blocking(policy, Array(50).fill(0.2), { idleShare: 0.01, from: 1000 }),
     1,
-    "it had slept before the first",
+    "the event loop was idle only before the first append",
   );
   assert.equal(blocking(policy, Array(50).fill(0.2), { bytes: 100 * KB, from: 2000 }), 0);
 });

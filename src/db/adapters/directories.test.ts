@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { diskFullMessage } from "./directories.ts";
 
-// As ramfs, and tmpfs without a limit.
-test("a file system that does not count its blocks is not taken for a full one", {
+// Like ramfs and an unlimited tmpfs, /proc reports zero blocks.
+test("a file system that reports no block counts is not treated as full", {
   skip: !existsSync("/proc") && "needs Linux",
 }, () => {
   assert.equal(diskFullMessage("/proc"), undefined);

@@ -29,7 +29,7 @@ async function holder(
   t.after(() => child.kill("SIGKILL"));
   await new Promise((resolve, reject) => {
     child.stdout?.once("data", resolve);
-    child.once("exit", () => reject(new Error("it exited without the lock")));
+    child.once("exit", () => reject(new Error("the child exited without the lock")));
   });
   return child;
 }
@@ -40,7 +40,7 @@ async function kill(child: ChildProcess): Promise<void> {
   await gone;
 }
 
-test("a second process is refused with the number of the first; kill -9 frees the lock", async (t) => {
+test("locking a locked directory fails with the holder's PID, and kill -9 releases the lock", async (t) => {
   const directory = path.join(temporaryDirectory(), "member");
   const first = await holder(t, directory);
   await assert.rejects(lockDirectory(directory), {
@@ -54,7 +54,7 @@ test("a second process is refused with the number of the first; kill -9 frees th
   (await lockDirectory(directory)).release();
 });
 
-test("a process that finds flock(1) and one that does not exclude each other", async (t) => {
+test("the directory lock is exclusive between processes with and without flock(1)", async (t) => {
   const directory = path.join(temporaryDirectory(), "member");
   const withProgram = await holder(t, directory);
   await assert.rejects(holder(t, directory, { PATH: "/nowhere" }), /without the lock/);
@@ -63,7 +63,7 @@ test("a process that finds flock(1) and one that does not exclude each other", a
   await assert.rejects(lockDirectory(directory), new RegExp(`in use by process ${without.pid}`));
 });
 
-test("a process of an older version and this one exclude each other", async (t) => {
+test("the directory lock and the legacy lock of older releases exclude each other", async (t) => {
   const directory = path.join(temporaryDirectory(), "member");
   makeDirectory(directory);
   writeFileSync(path.join(directory, "lock"), "");
@@ -77,7 +77,7 @@ test("a process of an older version and this one exclude each other", async (t) 
   }
 });
 
-test("the holder on another host is named with its host", async (t) => {
+test("the directory lock error includes the host name of a holder on another host", async (t) => {
   const directory = path.join(temporaryDirectory(), "member");
   const lock = await lockDirectory(directory);
   t.after(() => lock.release());
@@ -86,7 +86,7 @@ test("the holder on another host is named with its host", async (t) => {
   await assert.rejects(lockDirectory(directory), /in use by process 7 on host another-host$/);
 });
 
-test("readers and writers exclude each other, and a reader changes nothing", async (t) => {
+test("shared and exclusive directory locks conflict, and a shared lock modifies no files", async (t) => {
   const directory = path.join(temporaryDirectory(), "member");
   const writer = await holder(t, directory);
   await assert.rejects(lockDirectoryForReading(directory), new RegExp(`in use by process ${writer.pid}`));

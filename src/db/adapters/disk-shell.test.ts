@@ -13,7 +13,7 @@ const batch = (index: number) => ({
   hardState: { currentTerm: 1, votedFor: "a", commitIndex: index - 1 },
 });
 
-test("appends and background work run concurrently, and what was reported as done is on disk", async () => {
+test("DiskShell runs appends and background work concurrently, and completed appends are durable", async () => {
   const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
@@ -77,7 +77,7 @@ for (const [type, code] of [
   ["write", "ENOSPC: no space left on device, write"],
   ["sync", "EIO: i/o error, fdatasync"],
 ] as const) {
-  test(`a ${type} that fails is reported once, never retried, and nothing that was acknowledged before is lost`, async () => {
+  test(`a failed WAL ${type} is reported once, is not retried, and loses no acknowledged entry`, async () => {
     const directory = temporaryDirectory();
     const disk = new FailingDisk(directory, { type, after: 40, code });
     const { wal, repairs } = Wal.open(disk, OPTIONS);
@@ -121,7 +121,7 @@ for (const [file, type, code, expected] of [
   ["spare segment", "create", "ENOSPC", "skipped"],
   ["spare segment", "sync", "ENOSPC", "fatal"],
 ] as const) {
-  test(`a ${file} whose ${type} fails with ${code} is ${expected}`, async (t) => {
+  test(`DiskShell treats a ${file} ${type} that fails with ${code} as ${expected}`, async (t) => {
     const directory = temporaryDirectory();
     const [disk, failing] = [new NodeDisk(directory), new FailingDisk(directory, { type, after: 0, code })];
     t.after(() => Promise.all([disk.close(), failing.close()]));
@@ -157,7 +157,7 @@ const ALWAYS = { mayBlock: () => true, ended: () => undefined };
 const unexpected = (): void => assert.fail("a blocking append is not reported as an event");
 const EVENTS = { appended: unexpected, backgroundDone: unexpected, failed: unexpected };
 
-test("what is appended with blocking calls is on the disk, too; what needs more than one write is not done so", async () => {
+test("blocking appends are durable, and appends that need several operations do not block", async () => {
   const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
@@ -177,7 +177,7 @@ test("what is appended with blocking calls is on the disk, too; what needs more 
   assert.equal(Wal.open(new NodeDisk(directory), OPTIONS).recovered.entries.length, 300);
 });
 
-test("a blocking append that fails is thrown, and nothing is written after it", async () => {
+test("a failed blocking append throws, and DiskShell writes nothing afterwards", async () => {
   class FullDisk extends NodeDisk {
     override durableWriteOf(operations: Iterable<DiskOperation>) {
       return [...operations].find((operation) => operation.type === "write");

@@ -15,7 +15,7 @@ async function openOn(disk: NodeDisk) {
   return { wal, recovered };
 }
 
-test("a log on files rotates its segments, is found again, and closes cleanly", async () => {
+test("a WAL on NodeDisk rotates its segments, closes cleanly and is recovered", async () => {
   const directory = path.join(temporaryDirectory(), "a", "b");
   const disk = new NodeDisk(directory);
   const { wal } = await openOn(disk);
@@ -44,10 +44,10 @@ test("a log on files rotates its segments, is found again, and closes cleanly", 
   assert.equal(recovered.tornBytes, 0);
   await again.close();
   const after = readdirSync(directory).map((name) => readFileSync(path.join(directory, name)).toString("hex"));
-  assert.equal(after.length, before.length - 1, "only the spare segment goes");
+  assert.equal(after.length, before.length - 1, "only the spare segment is removed");
 });
 
-test("a file is read whole, also beyond megabytes of zeros", async () => {
+test("NodeDisk reads a whole file, including data after megabytes of zeros", async () => {
   const directory = temporaryDirectory();
   const bytes = new Uint8Array(4 * 2 ** 20 + 5);
   for (const at of [2 ** 20 - 1, 3 * 2 ** 20, bytes.length - 1]) bytes[at] = 7;
@@ -57,7 +57,7 @@ test("a file is read whole, also beyond megabytes of zeros", async () => {
   await disk.close();
 });
 
-test("an error names the operation and the file", async () => {
+test("a NodeDisk error names the operation and the file", async () => {
   const disk = new NodeDisk(path.join(temporaryDirectory(), "a", "b"));
   await assert.rejects(disk.run({ type: "sync", name: "missing" }), (error) => {
     assert(error instanceof StorageError);
@@ -66,7 +66,7 @@ test("an error names the operation and the file", async () => {
   });
 });
 
-test("a file that can't be examined isn't reported as missing", () => {
+test("NodeDisk reports a stat error instead of treating the file as missing", () => {
   const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   symlinkSync("loop", path.join(directory, "loop"));

@@ -101,7 +101,7 @@ export class NodeDisk implements DiskReader {
   writeNow({ name, at, bytes }: Write): void {
     try {
       const descriptor = this.files.get(name)?.handle.fd;
-      if (descriptor === undefined) throw new Error("it is not open");
+      if (descriptor === undefined) throw new Error("the file is not open");
       for (let done = 0; done < bytes.length; ) {
         const written = writeSync(descriptor, bytes, done, bytes.length - done, at + done);
         if (written === 0) throw new Error("no byte could be written");
@@ -245,7 +245,7 @@ function readWhole(file: string): Uint8Array {
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes.length));
     for (let done = 0; done < bytes.length; ) {
       const count = readSync(descriptor, chunk, 0, Math.min(chunk.length, bytes.length - done), done);
-      if (count === 0) throw new Error("it became shorter while it was read");
+      if (count === 0) throw new Error("the file was truncated while being read");
       const read = chunk.subarray(0, count);
       if (Buffer.compare(read, ZEROS.subarray(0, count)) !== 0) bytes.set(read, done);
       done += count;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberClock } from "./system-clock.ts";
 
-test("on Linux, the clock counts the time of suspensions, whatever the wall clock is set to", () => {
+test("on Linux, the member clock includes suspended time and ignores wall clock changes", () => {
   const times = { monotonic: 50, wall: 1_000_000, uptime: 7000 };
   const pass = (ms: number, clocks: readonly (keyof typeof times)[]): void => {
     for (const name of clocks) times[name] += ms;
@@ -23,7 +23,7 @@ test("on Linux, the clock counts the time of suspensions, whatever the wall cloc
   assert.equal(clock.now(), 3_601_070);
 });
 
-test("on macOS, whose uptime has whole seconds, setting the wall clock doesn't move the clock", () => {
+test("on macOS, the member clock ignores wall clock changes despite the coarse uptime", () => {
   let [sinceBootMs, wallStepMs] = [950, 0];
   const clock = memberClock("darwin", {
     monotonic: () => sinceBootMs,

@@ -15,7 +15,7 @@ const keysOf = (file: LmdbFile): string => Buffer.concat(Array.from(file.range("
 
 // Transactions alternate between the two meta pages, so test with each page as the unsynced one.
 for (const keys of ["a", "ab"]) {
-  test(`without a reboot, a file opens at the last of its ${keys.length} synced transactions`, async () => {
+  test(`an lmdb file rolls back to the last of ${keys.length} synced transactions, even without a reboot`, async () => {
     const file = path.join(temporaryDirectory(), "1.mdb");
     const writer = open(file);
     for (const key of keys) await put(writer, key);
@@ -39,7 +39,7 @@ for (const keys of ["a", "ab"]) {
   });
 }
 
-test("a truncated or foreign file is rejected with a clear error", async () => {
+test("a truncated or non-lmdb file is rejected with a CorruptionError", async () => {
   const file = path.join(temporaryDirectory(), "1.mdb");
   const whole = open(file);
   const keys = Array.from({ length: 2000 }, (_, n) => Buffer.from(`k${10_000 + n}`));
@@ -64,7 +64,7 @@ test("a truncated or foreign file is rejected with a clear error", async () => {
     writeFileSync(file, damaged);
     assert.throws(() => open(file), {
       name: "CorruptionError",
-      message: /1\.mdb: it does not begin as a store of lmdb does/,
+      message: /1\.mdb: the file has no valid lmdb header/,
     });
   }
 });

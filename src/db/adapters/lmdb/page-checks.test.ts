@@ -41,7 +41,7 @@ async function* generatedFiles(name: string) {
   }
 }
 
-test(`a file opens although lmdb has not written its last pages (KEELSON_SEED=${seed})`, async () => {
+test(`an lmdb file opens although its trailing free pages were never written (KEELSON_SEED=${seed})`, async () => {
   let [files, shortFiles] = [0, 0];
   for await (const { file, rows, fullSize } of generatedFiles("short")) {
     const reader = open(file);
@@ -53,8 +53,8 @@ test(`a file opens although lmdb has not written its last pages (KEELSON_SEED=${
   }
 });
 
-// A file that is wrongly accepted ends this process with SIGBUS.
-test(`a file that is cut off is refused, or has all rows and takes more (KEELSON_SEED=${seed})`, async () => {
+// A file that is wrongly accepted kills this process with SIGBUS.
+test(`a truncated lmdb file is either rejected or complete and writable (KEELSON_SEED=${seed})`, async () => {
   let [files, refusals] = [0, 0];
   for await (const { file, rows } of generatedFiles("cut")) {
     for (const lost of [1, PAGE_BYTES, 2 * PAGE_BYTES, 5 * PAGE_BYTES]) {
@@ -78,7 +78,7 @@ test(`a file that is cut off is refused, or has all rows and takes more (KEELSON
   assert.ok(refusals > 0);
 });
 
-test("a file that has lost only the end of a large value is refused", async () => {
+test("an lmdb file that is truncated within a large value is rejected", async () => {
   const file = path.join(scratch, "large.mdb");
   const writer = open(file);
   const put = (bytes: number): Promise<unknown> =>
@@ -91,7 +91,7 @@ test("a file that has lost only the end of a large value is refused", async () =
   assert.throws(() => open(file), { name: "CorruptionError" });
 });
 
-test("a damaged page that lmdb reports is a CorruptionError", async () => {
+test("a corrupt page that lmdb detects is reported as a CorruptionError", async () => {
   const file = path.join(scratch, "zeroed.mdb");
   const key = Buffer.from("the only key");
   const writer = open(file);

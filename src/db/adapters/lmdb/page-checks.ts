@@ -47,7 +47,7 @@ export function requireLmdb(path: string): void {
     const pageSize = first.readUInt32LE(META.pageSize);
     const isFirst = isMeta(first) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
     if (!isFirst || !isMeta(readAt(descriptor, pageSize, META.bytes)))
-      throw new CorruptionError(path, "it does not begin as a store of lmdb does");
+      throw new CorruptionError(path, "the file has no valid lmdb header");
   });
 }
 

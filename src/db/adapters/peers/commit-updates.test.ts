@@ -38,7 +38,7 @@ function inLoop(t: TestContext) {
   return { updates, late };
 }
 
-test("an update is held for the next append, which supersedes it", (t) => {
+test("a commit index update is held for the next append, which supersedes it", (t) => {
   const { updates, late } = inLoop(t);
   assert.deepEqual(updates.pass(append({ commit: 4 }), 4.5), []);
   const next = append({ entry: 5, commit: 4 });
@@ -47,7 +47,7 @@ test("an update is held for the next append, which supersedes it", (t) => {
   assert.deepEqual(late, []);
 });
 
-test("a held update is sent if no append follows, and the next one isn't held", (t) => {
+test("a held commit index update is sent if no append follows, and the next update is not held", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
   assert.deepEqual(updates.pass(waiting, 4.5), []);
@@ -57,7 +57,7 @@ test("a held update is sent if no append follows, and the next one isn't held", 
   assert.equal(updates.pass(append({ commit: 5 }), 101).length, 1);
 });
 
-test("no update is held while the follower's clients wait for it", (t) => {
+test("commit index updates are not held for a follower that has recently forwarded a request", (t) => {
   const { updates } = inLoop(t);
   updates.asked(4.2);
   for (let index = 4; index < 20; index++) {
@@ -66,13 +66,13 @@ test("no update is held while the follower's clients wait for it", (t) => {
   }
 });
 
-test("the last message to a removed member does not wait", (t) => {
+test("the final commit index update to a removed member is not held", (t) => {
   const { updates } = inLoop(t);
   const last = { ...append({ commit: 4 }), replyWanted: false } as PeerMessage;
   assert.deepEqual(updates.pass(last, 4.5), [last]);
 });
 
-test("a held update is sent before its connection is closed", (t) => {
+test("a held commit index update is flushed before its connection is closed", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
   updates.pass(waiting, 4.5);
@@ -80,7 +80,7 @@ test("a held update is sent before its connection is closed", (t) => {
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
 });
 
-test("other messages, and appends of another term, come after the held update", (t) => {
+test("a held commit index update is sent before other messages and appends of another term", (t) => {
   for (const other of [
     { type: "ReadIndexResponse", from: "1", to: "2", term: 1, context: "", readIndex: 4 } as const,
     append({ entry: 5, commit: 4, term: 3 }),
@@ -93,13 +93,13 @@ test("other messages, and appends of another term, come after the held update", 
   }
 });
 
-test("a heartbeat and a new round of reads aren't held", (t) => {
+test("CommitUpdates does not hold heartbeats or new ReadIndex rounds", (t) => {
   const { updates } = inLoop(t);
   assert.equal(updates.pass(append({ commit: 3 }), 4.5).length, 1);
   assert.equal(updates.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
 });
 
-test("only the first update after entries asks for no reply, so that an unresponsive follower is heard again", () => {
+test("only the first commit index update after entries requests no reply", () => {
   const updates = new CommitUpdates(() => assert.fail("nothing waits"));
   const messages = [append({ entry: 3, commit: 0 }), ...[1, 2, 3].map((commit) => append({ commit }))];
   const sent = messages.flatMap((message, at) => updates.pass(message, 100 * at));
@@ -109,7 +109,7 @@ test("only the first update after entries asks for no reply, so that an unrespon
   );
 });
 
-test("a heartbeat that overtakes entries doesn't replace the update that commits them", (t) => {
+test("a heartbeat that overtakes entries does not supersede the held commit index update", (t) => {
   const { updates } = inLoop(t);
   const waiting = append({ commit: 4 });
   assert.deepEqual(updates.pass(waiting, 4.5), []);

@@ -12,7 +12,7 @@ function connecting(t: TestContext, host: string): net.Socket {
   return socket;
 }
 
-test("a slow lookup doesn't use up the time for connecting", (t) => {
+test("a slow DNS lookup does not count towards the peer connection timeout", (t) => {
   const socket = connecting(t, "m.test");
   t.mock.timers.tick(9000);
   socket.emit("lookup");
@@ -22,13 +22,13 @@ test("a slow lookup doesn't use up the time for connecting", (t) => {
   assert.equal(socket.errored?.message, "no answer in time");
 });
 
-test("a lookup that hangs is reported as such, not as a silent peer", (t) => {
+test("a hanging DNS lookup is reported as a resolution failure, not as an unresponsive peer", (t) => {
   const socket = connecting(t, "m.test");
   t.mock.timers.tick(10_000);
   assert.equal(socket.errored?.message, "cannot resolve m.test: no answer in time");
 });
 
-test("the error for a name with several addresses gives the reason of each", async () => {
+test("the connection error for a host with several addresses includes the reason for each", async () => {
   // Both reach this machine. A Mac has no other address in 127.0.0.0/8.
   const addresses = ["127.0.0.1", "0.0.0.0"].map((address) => ({ address, family: 4 }));
   const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);

@@ -11,18 +11,18 @@ function deathsAfter(...events: Event[]): number {
   return deaths;
 }
 
-test("a peer is dead when all connections have ended and a new one is refused, in any order", () => {
+test("DeathWatch reports a crash when all connections have closed and a new one is refused, in any order", () => {
   assert.equal(deathsAfter("reached", "connected", "ended", "disconnected", "refused"), 1);
   assert.equal(deathsAfter("connected", "reached", "ended", "refused", "disconnected"), 1);
   assert.equal(deathsAfter("connected", "reached", "disconnected", "ended", "refused", "refused"), 1, "reported once");
 });
 
-test("a peer that still has a connection lives, and so may one that was never reached", () => {
+test("DeathWatch does not report a peer that is still connected or was never reached", () => {
   assert.equal(deathsAfter("connected", "reached", "ended", "refused"), 0);
   assert.equal(deathsAfter("refused", "connected", "disconnected", "refused"), 0);
   assert.equal(deathsAfter("reached", "ended", "disconnected"), 0, "no connection was refused");
 });
 
-test("a refused connection proves nothing about a newer process that was never reachable", () => {
+test("DeathWatch ignores a refused connection to a restarted peer that was never reachable", () => {
   assert.equal(deathsAfter("reached", "connected", "ended", "disconnected", "connected", "refused", "disconnected"), 0);
 });

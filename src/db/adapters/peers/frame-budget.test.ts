@@ -3,7 +3,7 @@ import net from "node:net";
 import { test } from "node:test";
 import { FrameBudget } from "./frame-budget.ts";
 
-test("unfinished frames are bounded for all connections together; the largest goes", () => {
+test("FrameBudget limits incomplete frames across connections by closing the largest one", () => {
   const warnings: string[] = [];
   const budget = new FrameBudget((text) => warnings.push(text), 1_000_000);
   const [small, large, late] = [new net.Socket(), new net.Socket(), new net.Socket()];
@@ -13,13 +13,13 @@ test("unfinished frames are bounded for all connections together; the largest go
   assert.ok(!large.destroyed);
   budget.hold(late, 101_000);
   assert.deepEqual([small.destroyed, large.destroyed, late.destroyed], [false, true, false]);
-  assert.match(warnings.join(), /^closed the connection with .* take more than 1000000 bytes, of this one 700000$/);
+  assert.match(warnings.join(), /^closed the connection with .* exceed 1000000 bytes, including 700000 on this one$/);
   budget.hold(late, 0);
   budget.hold(small, 1_000_000);
-  assert.ok(!small.destroyed, "what was given back counts no more");
+  assert.ok(!small.destroyed, "released bytes no longer count");
 });
 
-test("a connection that holds large frames again and again gets one close listener", () => {
+test("FrameBudget adds only one close listener to a connection that repeatedly buffers large frames", () => {
   const budget = new FrameBudget(assert.fail);
   const socket = new net.Socket();
   const before = socket.listenerCount("close");

@@ -39,7 +39,7 @@ export class FrameBudget {
     const [largest, most] = [...this.held].reduce((one, other) => (other[1] > one[1] ? other : one));
     const peer = otherEnd(largest);
     this.warn(
-      `closed the connection with ${peer}: unfinished frames of all peers take more than ${this.bytesMax} bytes, of this one ${most}`,
+      `closed the connection with ${peer}: unfinished frames of all peers exceed ${this.bytesMax} bytes, including ${most} on this one`,
     );
     largest.destroy();
     this.hold(largest, 0);

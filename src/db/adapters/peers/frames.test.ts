@@ -4,7 +4,7 @@ import { frameOf, PeerFrameReader } from "./frames.ts";
 
 const threeFrames = (): Buffer => Buffer.concat([1, 2, 3].map((byte) => frameOf((writer) => writer.uint8(byte))));
 
-test("frames arrive whole wherever a chunk ends, also within a header", () => {
+test("PeerFrameReader reassembles frames that are split at any offset, including within a header", () => {
   const stream = threeFrames();
   for (let at = 1; at < stream.length; at++) {
     const reader = new PeerFrameReader();
@@ -13,7 +13,7 @@ test("frames arrive whole wherever a chunk ends, also within a header", () => {
   }
 });
 
-test("the frames before a damaged one are delivered, and it is not", () => {
+test("PeerFrameReader delivers the frames before a corrupt frame, and reports the checksum error", () => {
   const stream = threeFrames();
   stream[stream.length - 1] = 4;
   const reader = new PeerFrameReader();

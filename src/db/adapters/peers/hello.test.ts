@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { ByteWriter } from "../../../base/index.ts";
 import { answerHello, type Hello, readHelloAnswer, writeHelloAnswer } from "./hello.ts";
 
-test("a member of another cluster is told what first members must have in common", () => {
+test("a handshake from another cluster is rejected with the settings that initial members must share", () => {
   const hello: Hello = { clusterId: 0xan, from: "1", to: "2", lane: "urgent", versionMin: 1, versionMax: 1 };
   const own = { clusterId: 0xbn, memberId: "2", isStarting: () => false, refuses: () => undefined };
   const writer = new ByteWriter(64, "uint32");
@@ -15,7 +15,7 @@ test("a member of another cluster is told what first members must have in common
   assert.deepEqual(answerHello({ ...hello, clusterId: own.clusterId }, own), { version: 1 });
 });
 
-test("a refused member learns the reason; one of version 1 hears the text only, and sends no more", () => {
+test("a handshake rejection includes a reason code, which defaults to 'other' for protocol version 1", () => {
   const refusal = { refusal: "member 1 was removed from the cluster", reason: "removed" } as const;
   const writer = new ByteWriter(64, "uint32");
   writeHelloAnswer(writer, refusal);
@@ -24,7 +24,7 @@ test("a refused member learns the reason; one of version 1 hears the text only, 
   assert.deepEqual(readHelloAnswer(bytes.subarray(0, -1)), { ...refusal, reason: "other" });
 });
 
-test("a removed member learns of its removal from the successor of the member that it calls", () => {
+test("a removed member learns of its removal even if the peer that it dials has been replaced", () => {
   const removed = { refusal: "member 1 was removed from the cluster", reason: "removed" } as const;
   const refuses = (from: string) => (from === "1" ? removed : undefined);
   const own = { clusterId: 7n, memberId: "5", isStarting: () => false, refuses };

@@ -79,8 +79,8 @@ export interface HelloRefusal {
 /** `version` is the negotiated protocol version. */
 export type HelloAnswer = { readonly version: number } | HelloRefusal;
 
-/** The answer of a member that cannot take part yet. */
-const STARTING: HelloRefusal = { refusal: "it is starting", reason: "transient" };
+/** The response of a member that cannot take part yet. */
+const STARTING: HelloRefusal = { refusal: "the member is starting", reason: "transient" };
 
 const REFUSAL_TEXT_MAX = 300;
 
@@ -179,14 +179,14 @@ export function answerHello(
   if (own.isStarting()) return STARTING;
   if (hello.clusterId !== own.clusterId)
     return refused(
-      `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; forcing or moving a cluster also changes this id; all first members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup`,
+      `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; forcing or moving a cluster also changes this id; all initial members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup`,
     );
   if (hello.to !== own.memberId) {
     // A removed member may know only peers that have been replaced since. It must still learn of its removal.
     const refusal = own.refuses(hello.from, version);
     return refusal?.reason === "removed" ? refusal : refused(`this is member ${own.memberId}, not ${hello.to}`);
   }
-  if (hello.from === own.memberId) return refused(`a member ${hello.from} is here already`);
+  if (hello.from === own.memberId) return refused(`this member has the same id, ${hello.from}`);
   if (version < hello.versionMin || version < min)
     return refused(`no common version: ${hello.versionMin} to ${hello.versionMax} there, ${min} to ${max} here`);
   return own.refuses(hello.from, version) ?? { version };
@@ -196,7 +196,7 @@ export function answerHello(
 export function tooOld(version: number, clusterVersion: number): HelloRefusal | undefined {
   if (version >= clusterVersion) return undefined;
   return refused(
-    `the cluster has version ${clusterVersion}, the refused member supports version ${version} only: start that member with a newer program`,
+    `the cluster has version ${clusterVersion}, the refused member supports version ${version} only: start that member with a newer release`,
   );
 }
 

@@ -37,7 +37,7 @@ const ID_CHARACTERS_MAX = 40;
 const UNSENT_PONGS_MAX = 4096;
 
 const NO_SECRET = refused("members of this cluster share a secret: set --peer-secret-file");
-const OTHER_SECRET = refused("its --peer-secret-file has another secret than those of this cluster");
+const OTHER_SECRET = refused("its --peer-secret-file does not match the secret of this cluster");
 
 export interface IncomingOptions {
   /** This member's ids. They may change between the accepting of a connection and its hello. */
@@ -149,7 +149,7 @@ class IncomingConnection {
 
   private receiveHello(body: Uint8Array): void {
     const hello = readHello(body);
-    if (hello === undefined) return this.disconnect("it does not begin with a hello");
+    if (hello === undefined) return this.disconnect("the first frame is not a valid handshake");
     const secret = this.options.secret();
     if (secret !== undefined && hello.opening !== undefined) {
       const { runtime } = this.options;
@@ -166,7 +166,7 @@ class IncomingConnection {
     { hello, proof }: { readonly hello: Hello; readonly proof: ResponderProof },
   ): void {
     const received = readProof(body);
-    if (received === undefined) return this.disconnect("it sends no proof of the secret");
+    if (received === undefined) return this.disconnect("the peer sent no proof of the cluster secret");
     this.answer(hello, proof.accepts(received) ? this.judge(hello) : OTHER_SECRET);
   }
 
@@ -212,7 +212,7 @@ class IncomingConnection {
   private receivePing(body: Uint8Array): void {
     const reader = new ByteReader(body.subarray(1), "uint32");
     const sentMs = reader.finite();
-    if (reader.wrong !== undefined) return this.disconnect("a ping is wrong");
+    if (reader.wrong !== undefined) return this.disconnect("malformed ping");
     this.pong(sentMs);
   }
 
@@ -227,7 +227,7 @@ class IncomingConnection {
   }
 
   private pong(sentMs: number): void {
-    if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.disconnect("it doesn't read the answers to its pings");
+    if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.disconnect("the peer is not reading ping responses");
     this.lastPong = { sentMs, writtenMs: this.options.runtime.clock.now() };
     const frame = frameOf((bytes) => {
       bytes.uint8(PONG);

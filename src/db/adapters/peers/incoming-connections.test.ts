@@ -54,7 +54,7 @@ function callee(t: TestContext) {
   return { clock, lost, call };
 }
 
-test("a connection that was replaced isn't reported as lost, and its successor is", async (t) => {
+test("a replaced peer connection is not reported as lost, but its replacement is when it closes", async (t) => {
   const { lost, call } = callee(t);
   const [first, second] = [call("urgent").socket, call("urgent").socket];
   await once(first, "close");
@@ -66,7 +66,7 @@ test("a connection that was replaced isn't reported as lost, and its successor i
   );
 });
 
-test("while a long frame arrives, the last pong is repeated on the bulk lane, and on no other", (t) => {
+test("only the bulk connection repeats the last pong while a long frame is arriving", (t) => {
   const { clock, call } = callee(t);
   const long = frameOf((writer) => writer.text("entries"));
   const pongs = LANES.map((lane) => {
@@ -79,7 +79,7 @@ test("while a long frame arrives, the last pong is repeated on the bulk lane, an
   assert.deepEqual(Object.fromEntries(pongs), { urgent: 1, bulk: 2 });
 });
 
-test("a damaged frame closes its connection, on either lane", (t) => {
+test("a corrupt frame closes its peer connection, whether urgent or bulk", (t) => {
   const { call } = callee(t);
   for (const lane of LANES) {
     const { socket, receive } = call(lane);

@@ -7,7 +7,7 @@ import { KnownMembers } from "./known-members.ts";
 
 const member = (id: bigint) => ({ id, name: "", peerUrls: [`http://peer-${id}`], clientUrls: [], isLearner: false });
 
-test("unknown ids are refused, new leaders are not, and removed members get the reason", async () => {
+test("KnownMembers rejects unknown and removed members, but accepts a new leader that its peers list", async () => {
   let changes = 0;
   let questions = 0;
   const known = new KnownMembers({
@@ -32,12 +32,12 @@ test("unknown ids are refused, new leaders are not, and removed members get the 
   assert.equal(known.refusalOf("a")?.reason, "transient", "a member's list may have it");
   await setImmediate();
   assert.equal(known.refusalOf("a"), undefined, "a new leader");
-  assert.deepEqual([changes, known.introduced.map(({ id }) => id)], [1, [10n]], "it is called as well");
+  assert.deepEqual([changes, known.introduced.map(({ id }) => id)], [1, [10n]], "this member also dials it");
   for (const stranger of ["b", "deadbeef", "no id", ""]) assert.notEqual(known.refusalOf(stranger), undefined);
-  assert.equal(questions, 1, "callers cannot make it ask all the time");
+  assert.equal(questions, 1, "lookups are rate-limited");
 });
 
-test("a caller that one lookup didn't find is looked up again, and accepted once a peer lists it", async () => {
+test("KnownMembers looks up an unknown ID again, and accepts it once a peer lists it", async () => {
   let nowMs = 0;
   const listed = [member(1n), member(2n)];
   const known = new KnownMembers({
@@ -60,7 +60,7 @@ test("a caller that one lookup didn't find is looked up again, and accepted once
   assert.equal(await callTwice(), undefined);
 });
 
-test("a member that was away while all others were replaced accepts any caller of its cluster", async () => {
+test("a member whose peers were all replaced while it was down accepts any peer with its cluster ID", async () => {
   const answers = async (members: readonly ReturnType<typeof member>[], caller: string): Promise<boolean> => {
     const own = { clusterId: 7n, memberId: 3n, members };
     const newcomer = { clusterId: 7n, memberId: 5n, members: [] }; // at the address of a replaced member
@@ -78,5 +78,5 @@ test("a member that was away while all others were replaced accepts any caller o
     return known.refusalOf(caller) === undefined;
   };
   assert.ok(await answers([member(1n), member(2n), member(3n)], "4"));
-  assert.ok(!(await answers([member(3n)], "4")), "the only member of its cluster has nobody to wait for");
+  assert.ok(!(await answers([member(3n)], "4")), "a single-member cluster accepts no unknown peer");
 });

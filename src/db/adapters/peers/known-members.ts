@@ -57,7 +57,7 @@ export class KnownMembers {
 
   /** Returns the reason to reject a peer with this ID, or undefined if the peer is a member. */
   refusalOf(from: string): HelloRefusal | undefined {
-    if (!/^[0-9a-f]{1,16}$/.test(from)) return { refusal: "that is no member id", reason: "other" };
+    if (!/^[0-9a-f]{1,16}$/.test(from)) return { refusal: "invalid member id", reason: "other" };
     const id = memberIdOf(from);
     if (this.#options.wasRemoved(id))
       return { refusal: `member ${from} was removed from the cluster`, reason: "removed" };
@@ -65,7 +65,7 @@ export class KnownMembers {
     void this.#lookUp(from);
     return from === this.#unknownId
       ? { refusal: `the cluster has no member ${from}`, reason: "other" }
-      : { refusal: `it does not know member ${from} yet`, reason: "transient" };
+      : { refusal: `member ${from} is not known here yet`, reason: "transient" };
   }
 
   async #lookUp(from: string): Promise<void> {

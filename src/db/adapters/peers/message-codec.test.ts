@@ -188,7 +188,7 @@ function plainValue(value: unknown): unknown {
   return Object.is(value, -0) ? 0 : value;
 }
 
-test(`every message comes back as it was (KEELSON_SEED=${seed})`, () => {
+test(`every peer message type survives an encoding round trip (KEELSON_SEED=${seed})`, () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(anyMessage, (message) => {
@@ -202,7 +202,7 @@ test(`every message comes back as it was (KEELSON_SEED=${seed})`, () => {
   assert.equal(seen.size, 18, "every type was tried");
 });
 
-test(`a message that was cut off is refused, at every place, and never throws (KEELSON_SEED=${seed})`, () => {
+test(`decodeMessage rejects truncated messages and trailing bytes without throwing (KEELSON_SEED=${seed})`, () => {
   fc.assert(
     fc.property(anyMessage, fc.nat(), (message, random) => {
       const whole = encoded(message);
@@ -214,7 +214,7 @@ test(`a message that was cut off is refused, at every place, and never throws (K
   );
 });
 
-test(`flipped bits and random bytes give a message of the right form or an error (KEELSON_SEED=${seed})`, () => {
+test(`decodeMessage returns a well-formed message or an error for corrupt input (KEELSON_SEED=${seed})`, () => {
   const random = new Prng(`${seed}/codec`);
   let refused = 0;
   fc.assert(
@@ -242,7 +242,7 @@ test(`flipped bits and random bytes give a message of the right form or an error
   }
 });
 
-test("what breaks a rule of its type is refused", () => {
+test("decodeMessage rejects an AppendEntries with invalid terms, numbers or membership", () => {
   const entries = [{ index: 6, term: 3, type: "no-op" as const }];
   const append = {
     ...envelope,
@@ -273,7 +273,7 @@ test("what breaks a rule of its type is refused", () => {
   for (const message of bad) assert.ok("wrong" in decodeMessage(encoded(message), envelope), message.type);
 });
 
-test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_SEED=${seed})`, () => {
+test(`PeerFrameReader handles any chunk boundaries and detects a flipped bit (KEELSON_SEED=${seed})`, () => {
   const random = new Prng(`${seed}/frames`);
   for (let run = 0; run < 200; run++) {
     const writer = new PeerFrameWriter();
@@ -311,7 +311,7 @@ test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_S
   }
 });
 
-test("a frame that is larger than allowed is refused before its bytes are waited for", () => {
+test("PeerFrameReader rejects an oversized frame without waiting for its body", () => {
   const reader = new PeerFrameReader({ bodyBytesMax: 100 });
   assert.deepEqual(reader.push(Buffer.from([101, 0, 0, 0, 1, 2, 3, 4])), []);
   assert.match(reader.wrong ?? "", /a frame of 101 bytes; at most 100/);

@@ -36,8 +36,8 @@ export function decodeMessage(
   const reader = new ByteReader(bytes, "uint32");
   const number = reader.uint8();
   const message = readMessage(reader, number, envelope);
-  if (message === undefined) return { wrong: `there is no message of type ${number}` };
-  if (reader.left > 0) reader.fail("there is more than the message");
+  if (message === undefined) return { wrong: `unknown message type ${number}` };
+  if (reader.left > 0) reader.fail("unexpected trailing bytes");
   return reader.wrong === undefined ? { message } : { wrong: `message of type ${number}: ${reader.wrong}` };
 }
 

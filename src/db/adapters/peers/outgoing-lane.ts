@@ -52,15 +52,15 @@ const LAST_BYTES_MS = 500;
 
 /** etcd's log message. Before a restart, the script in Bitnami's image waits for it to appear in the log. */
 const ETCD_CONNECTED = "established TCP streaming connection with remote peer";
-const NO_PROOF = "it doesn't prove that it knows the secret of this cluster: set --peer-secret-file there";
-const OTHER_SECRET = "its --peer-secret-file has another secret than the one of this member";
+const NO_PROOF = "the peer did not prove that it knows the cluster secret: set --peer-secret-file on that member";
+const OTHER_SECRET = "its --peer-secret-file does not match the secret of this member";
 const SILENCE: Readonly<Record<LaneName, string>> = {
-  urgent: "it stopped answering",
-  bulk: "it stopped answering on the connection for entries; if only that one fails again and again, check the MTU of the path",
+  urgent: "the peer stopped responding",
+  bulk: "the peer stopped responding on the connection for entries; if only that one keeps failing, check the MTU",
 };
 
 /** The peer is starting, or is checking who this member is: it will accept a later attempt. */
-const TRANSIENT = new Error("refused for the moment");
+const TRANSIENT = new Error("temporarily rejected");
 
 export interface LaneOptions extends SendQueueOptions {
   readonly clusterId: bigint;
@@ -234,7 +234,7 @@ export class OutgoingLane {
     const socket = this.options.sockets.connect(address, () => this.sayHello(socket));
     const liftLimit = limitConnecting(socket, address, this.clock);
     this.socket = socket;
-    let problem: string | undefined = "it closed the connection";
+    let problem: string | undefined = "the peer closed the connection";
     socket.on("data", (chunk) => {
       if (this.socket === socket) {
         this.heardMs = this.clock.now();
@@ -281,13 +281,13 @@ export class OutgoingLane {
     const challenge = readChallenge(body);
     if (challenge !== undefined) return this.prove(socket, challenge);
     const answer = readHelloAnswer(body);
-    if (answer === undefined) return void socket.destroy(new Error("it answers in another protocol"));
+    if (answer === undefined) return void socket.destroy(new Error("the peer uses a different protocol"));
     const isUnverified = this.greeting?.proof?.isUnverified === true;
     if (isUnverified && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
     if ("refusal" in answer) {
       if (answer.reason === "removed" && !isUnverified) this.options.onRemoved();
       return void socket.destroy(
-        answer.reason === "transient" ? TRANSIENT : new Error(`it refuses: ${answer.refusal}`),
+        answer.reason === "transient" ? TRANSIENT : new Error(`the peer rejected the connection: ${answer.refusal}`),
       );
     }
     liftLimit();
@@ -358,7 +358,7 @@ export class OutgoingLane {
     const [kind, sentMs] = [reader.uint8(), reader.finite()];
     const ms = this.clock.now() - sentMs;
     if (kind !== PONG || reader.wrong !== undefined || ms < 0)
-      return void socket.destroy(new Error("it sends what is no answer"));
+      return void socket.destroy(new Error("the peer sent an invalid ping response"));
     this.silence?.answered();
     if (this.options.lane === "urgent") this.options.onRoundTrip(ms / 1000);
   }

@@ -22,7 +22,7 @@ import { encodeMessage } from "./message-codec.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 
-test("a peer of version 3 that can't be called gets entries over its only connection", async (t) => {
+test("a version 3 peer that cannot be dialed receives entries over its only incoming connection", async (t) => {
   const a = await start(t, "a", { clusterId: 1n });
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
   const reader = new PeerFrameReader();
@@ -35,7 +35,7 @@ test("a peer of version 3 that can't be called gets entries over its only connec
   assert.deepEqual(Buffer.from(bodies[1] ?? []), bodyOf(frameOf((writer) => encodeMessage(writer, entry))));
 });
 
-test("a silent caller is disconnected, also while messages are sent on its connection", async (t) => {
+test("an unresponsive peer is disconnected, even while messages are being sent on its connection", async (t) => {
   const a = await start(t, "a", { clusterId: 1n, pingIntervalMs: 10 });
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
   const socket = callAs(t, a, NEWEST_VERSION).resume();
@@ -46,7 +46,7 @@ test("a silent caller is disconnected, also while messages are sent on its conne
   assert.ok((a.transport.statistics().get("b")?.sentMessages ?? 0) > 0);
 });
 
-test("a caller that pings without reading is disconnected", async (t) => {
+test("a peer that sends pings without reading the responses is disconnected", async (t) => {
   const a = await start(t, "a", { clusterId: 1n });
   const socket = callAs(t, a, NEWEST_VERSION);
   const ping = frameOf((writer) => {
@@ -57,26 +57,26 @@ test("a caller that pings without reading is disconnected", async (t) => {
     socket.write(Buffer.concat(Array(10_000).fill(ping)));
     return a.log.length > 0;
   });
-  assert.equal(a.log[0], "closed the connection from peer b: it doesn't read the answers to its pings");
+  assert.equal(a.log[0], "closed the connection from peer b: the peer is not reading ping responses");
 });
 
-test("connections without a hello don't keep a member out", async (t) => {
+test("idle connections without a handshake do not prevent a member from connecting", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   const port = a.transport.addresses[0]?.port ?? 0;
   const silent = Array.from({ length: 300 }, () => net.connect(port, LOCALHOST).on("error", () => undefined));
   t.after(() => {
     for (const socket of silent) socket.destroy();
   });
-  await eventually("all have connected, or were sent away", () => silent.every(({ connecting }) => !connecting));
+  await eventually("all have connected, or were closed", () => silent.every(({ connecting }) => !connecting));
   b.transport.setPeers(new Map([["a", [a.url]]]));
   await connected(b, "a");
   assert.ok(
     silent.some(({ destroyed }) => !destroyed),
-    "they still hold what they can",
+    "some idle connections are still open",
   );
 });
 
-test(`hostile bytes close their connection and nothing else (KEELSON_SEED=${seed})`, async (t) => {
+test(`malformed input on the peer port closes only its own connection (KEELSON_SEED=${seed})`, async (t) => {
   const random = new Prng(`${seed}/transport`);
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   b.transport.setPeers(new Map([["a", [a.url]]]));
@@ -100,13 +100,13 @@ test(`hostile bytes close their connection and nothing else (KEELSON_SEED=${seed
   for (const message of a.received) assert.equal(message.type, "AppendEntries", "only what was recorded can arrive");
   const before = a.received.length;
   await connected(b, "a");
-  await eventually("a true message arrives", () => {
+  await eventually("a valid message arrives", () => {
     b.transport.send([heartbeat("b", "a", 1)]);
     return a.received.length > before;
   });
 });
 
-test(`with a secret, only the right proof gets a message accepted (KEELSON_SEED=${seed})`, async (t) => {
+test(`with a cluster secret, peer messages are accepted only after a valid proof (KEELSON_SEED=${seed})`, async (t) => {
   const random = new Prng(`${seed}/proofs`);
   const secret = new ClusterSecret(["the secret of this cluster"], { isRequired: true });
   const a = await start(t, "a", { clusterId: 1n, secret: () => secret });

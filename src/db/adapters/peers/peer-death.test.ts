@@ -7,7 +7,7 @@ import { bothLanes, connected, heartbeat, narrowLinkTo, start, VOTE } from "../.
 import { eventually } from "../../../../test/support/eventually.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
-test("a peer that has ended is noticed", async (t) => {
+test("the transport detects that a peer has exited", async (t) => {
   const died: string[] = [];
   const [a, b] = [await start(t, "a", { onDied: (peer) => died.push(peer) }), await start(t, "b")];
   const both = new Map([
@@ -21,12 +21,12 @@ test("a peer that has ended is noticed", async (t) => {
   assert.deepEqual(died, []);
   assert.ok(Number.isFinite(a.transport.silentForMs("b")));
   b.transport.close();
-  await eventually("the end of b is noticed", () => died.length > 0);
+  await eventually("the exit of b is detected", () => died.length > 0);
   assert.equal(a.transport.silentForMs("b"), undefined);
   assert.deepEqual(died, ["b"]);
 });
 
-test("a peer that has ended is noticed at the address to which it had moved", async (t) => {
+test("the transport detects that a peer has exited after its address changed", async (t) => {
   const died: string[] = [];
   const a = await start(t, "a", { onDied: (peer) => died.push(peer) });
   const [before, moved] = [await start(t, "b"), await start(t, "b")];
@@ -44,7 +44,7 @@ test("a peer that has ended is noticed at the address to which it had moved", as
   assert.deepEqual(died, ["b"]);
 });
 
-test("a network that resets all connections again and again is no death; a peer that exits is one", async (t) => {
+test("repeated connection resets are not reported as a peer crash, but an exit is", async (t) => {
   const accepted: net.Socket[] = [];
   const sockets: PeerSockets = {
     ...TCP_SOCKETS,
@@ -81,7 +81,7 @@ test("a network that resets all connections again and again is no death; a peer 
   assert.deepEqual(dead, ["b"]);
 });
 
-test("entries of a peer that has died are discarded: they would make it look alive", async (t) => {
+test("in-flight entries from a crashed peer are discarded, so that it does not appear alive", async (t) => {
   const died: string[] = [];
   const [a, b] = [await start(t, "a"), await start(t, "b", { onDied: (peer) => died.push(peer) })];
   a.transport.setPeers(new Map([["b", [await narrowLinkTo(t, b)]]]));

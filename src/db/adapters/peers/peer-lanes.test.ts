@@ -16,8 +16,8 @@ import { eventually } from "../../../../test/support/eventually.ts";
 import { LANES } from "./hello.ts";
 
 for (const isCallable of [true, false]) {
-  const peer = isCallable ? "a peer" : "a peer that can't be called";
-  test(`on a full link to ${peer}, heartbeats and votes overtake, and no connection is given up`, async (t) => {
+  const peer = isCallable ? "a peer" : "a peer that can't be dialed";
+  test(`on a saturated link to ${peer}, heartbeats and votes overtake entries, without disconnects`, async (t) => {
     const [a, b] = [await start(t, "a", { pingIntervalMs: 20 }), await start(t, "b", { pingIntervalMs: 20 })];
     a.transport.setPeers(new Map([["b", [isCallable ? await narrowLinkTo(t, b) : NOWHERE]]]));
     if (!isCallable) b.transport.setPeers(new Map([["a", [await narrowLinkTo(t, a)]]]));
@@ -37,7 +37,7 @@ for (const isCallable of [true, false]) {
   });
 }
 
-test("entries that began on the peer's connection stay in order when the peer can be called again", async (t) => {
+test("entries sent over the peer's incoming connection stay in order when the peer can be dialed again", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
   b.transport.setPeers(new Map([["a", [await narrowLinkTo(t, a)]]]));
@@ -52,7 +52,7 @@ test("entries that began on the peer's connection stay in order when the peer ca
   assert.equal(b.received[0]?.type === "AppendEntries" && b.received[0].round, 0);
 });
 
-test("a member that can call its peers, but cannot be called, gets everything over its own connection", async (t) => {
+test("a member that cannot be dialed receives all messages over the connections that it opened", async (t) => {
   const [a, hidden] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:1`]]]));
   hidden.transport.setPeers(new Map([["a", [a.url]]]));
@@ -74,7 +74,7 @@ test("a member that can call its peers, but cannot be called, gets everything ov
   await eventually("the loss is noticed", () => a.transport.activeSince("b") === undefined);
 });
 
-test("the round trip is measured; a peer that falls silent is given up", async (t) => {
+test("the transport measures the round-trip time and disconnects an unresponsive peer", async (t) => {
   const trips: number[] = [];
   const a = await start(t, "a", { pingIntervalMs: 20, onRoundTrip: (_, seconds) => trips.push(seconds) });
   const b = await start(t, "b");
@@ -86,10 +86,10 @@ test("the round trip is measured; a peer that falls silent is given up", async (
     if (to !== caller || caller.bytesWritten === 0) to.write(bytes);
   });
   a.transport.setPeers(new Map([["b", [silent]]]));
-  await eventually("the silence is noticed", () => a.log.some((line) => line.includes("it stopped answering")));
+  await eventually("the silence is noticed", () => a.log.some((line) => line.includes("stopped responding")));
 });
 
-test("a bulk connection that is stuck at a large packet is replaced, while the urgent one stays", async (t) => {
+test("a bulk connection that stalls on a large packet is replaced, and the urgent connection stays open", async (t) => {
   const [a, b] = [await start(t, "a", { pingIntervalMs: 50 }), await start(t, "b")];
   const blackHole = await proxyTo(t, b, () => {
     let isStuck = false;
@@ -108,10 +108,10 @@ test("a bulk connection that is stuck at a large packet is replaced, while the u
   });
   assert.deepEqual(b.received[0], heartbeat("a", "b", 2));
   assert.equal(a.transport.activeSince("b"), since);
-  assert.match(a.log.join("\n"), /it stopped answering on the connection for entries/);
+  assert.match(a.log.join("\n"), /stopped responding on the connection for entries/);
 });
 
-test("while no bulk connection can be made, appends without entries still arrive, so the leader learns of the loss", async (t) => {
+test("an empty AppendEntries uses the urgent connection while the bulk connection is down", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   const urgentOnly = await proxyTo(t, b, (caller) => (bytes, { from, to }) => {
     const isBulkHello = from === caller && to.bytesWritten === 0 && bytes.at(-1) === LANES.indexOf("bulk");

@@ -6,7 +6,7 @@ import { connected, type Member, start } from "../../../../test/db/adapters/tran
 import { eventually } from "../../../../test/support/eventually.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 
-test("another cluster, another member, a removed one: refused on both sides with one clear line", async (t) => {
+test("a wrong cluster ID, a wrong member ID and a removed member are rejected, and each is logged once", async (t) => {
   const [a, other] = [await start(t, "a"), await start(t, "b", { clusterId: 5n })];
   const removed = { refusal: "member a was removed", reason: "removed" } as const;
   const strict = await start(t, "c", { refuses: (from) => (from === "a" ? removed : undefined) });
@@ -23,17 +23,17 @@ test("another cluster, another member, a removed one: refused on both sides with
   await eventually("all four are refused", () => a.log.length >= 4);
   assert.match(
     lines(a),
-    /cannot connect to peer b: it refuses: this is a member of cluster 5, not of cdf818194e3a8c32/,
+    /cannot connect to peer b: the peer rejected the connection: this is a member of cluster 5, not of cdf818194e3a8c32/,
   );
-  assert.match(lines(a), /cannot connect to peer c: it refuses: member a was removed/);
-  assert.match(lines(a), /cannot connect to peer d: it refuses: this is member e, not d/);
-  assert.match(lines(a), /cannot connect to peer replaced: it refuses: member a was removed/);
+  assert.match(lines(a), /cannot connect to peer c: the peer rejected the connection: member a was removed/);
+  assert.match(lines(a), /cannot connect to peer d: the peer rejected the connection: this is member e, not d/);
+  assert.match(lines(a), /cannot connect to peer replaced: the peer rejected the connection: member a was removed/);
   assert.match(lines(other), /refused a connection from 127.0.0.1:\d+, member a: this is a member of cluster 5/);
   await sleep(200);
   assert.equal(a.log.length, 4, "the same problem is logged once");
 });
 
-test("a peer that is starting is tried again, without a word in the logs", async (t) => {
+test("a connection to a peer that is still starting is retried without a warning", async (t) => {
   let isStarting = true;
   const [a, b] = [await start(t, "a"), await start(t, "b", { isStarting: () => isStarting })];
   a.transport.setPeers(new Map([["b", [b.url]]]));
@@ -43,7 +43,7 @@ test("a peer that is starting is tried again, without a word in the logs", async
   assert.deepEqual([a.log.length, b.log.length], [1, 0], a.log.join());
 });
 
-test("a member that does not support the cluster version is refused, and both sides say why", async (t) => {
+test("a member that does not support the cluster version is rejected, and both sides log the reason", async (t) => {
   const heard: [string, number][] = [];
   const a = await start(t, "a", { onVersion: (peer, version) => heard.push([peer, version]) });
   const b = await start(t, "b");
@@ -54,7 +54,7 @@ test("a member that does not support the cluster version is refused, and both si
   assert.deepEqual(heard, Array(heard.length).fill(["b", NEWEST_VERSION]));
   a.transport.setClusterVersion(NEWEST_VERSION + 1);
   const why = new RegExp(
-    `the cluster has version ${NEWEST_VERSION + 1}, the refused member supports version ${NEWEST_VERSION} only: start that member with a newer program`,
+    `the cluster has version ${NEWEST_VERSION + 1}, the refused member supports version ${NEWEST_VERSION} only: start that member with a newer release`,
   );
   await eventually("both sides say why", () => why.test(a.log.join()) && why.test(b.log.join()));
   // The message may be logged before the other side's connection has closed.

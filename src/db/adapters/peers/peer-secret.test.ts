@@ -51,18 +51,18 @@ async function call(
 
 const CONNECTED = /^connected to peer b/;
 
-test("members with the same secret connect, and others don't", async (t) => {
+test("peers connect only if they have the same cluster secret", async (t) => {
   assert.match((await call(t, strict(FIRST), strict(FIRST)))[0] ?? "", CONNECTED);
   const [unaware, asked] = await call(t, undefined, strict(FIRST));
-  assert.match(unaware ?? "", /it refuses: members of this cluster share a secret: set --peer-secret-file/);
+  assert.match(unaware ?? "", /rejected the connection: members of this cluster share a secret: set --peer-secret-file/);
   assert.match(asked ?? "", /^refused a connection from .* members of this cluster share a secret/);
   const [other] = await call(t, strict(SECOND), strict(FIRST));
-  assert.match(other ?? "", /its --peer-secret-file has another secret/);
+  assert.match(other ?? "", /its --peer-secret-file does not match the secret/);
   const [alone] = await call(t, strict(FIRST), undefined);
-  assert.match(alone ?? "", /it doesn't prove that it knows the secret/);
+  assert.match(alone ?? "", /did not prove that it knows the cluster secret/);
 });
 
-test("while a cluster moves to a secret, or to another one, all members connect", async (t) => {
+test("peers can connect at every stage of introducing or rotating the cluster secret", async (t) => {
   const stages: readonly [string, ClusterSecret | undefined, ClusterSecret | undefined][] = [
     ["the first members have it", lenient(FIRST), undefined],
     ["the first members require it", strict(FIRST), lenient(FIRST)],
@@ -76,7 +76,7 @@ test("while a cluster moves to a secret, or to another one, all members connect"
   }
 });
 
-test("what was recorded contains no secret, and proves nothing later", async (t) => {
+test("a recorded peer handshake does not contain the secret and cannot be replayed", async (t) => {
   const [a, b] = [await start(t, "a", strict(FIRST)), await start(t, "b", strict(FIRST))];
   const calls: Buffer[][] = [];
   const received: Buffer[] = [];
@@ -102,5 +102,5 @@ test("what was recorded contains no secret, and proves nothing later", async (t)
   const thief = net.connect(b.port, LOCALHOST).resume();
   for (const bytes of calls[0] ?? []) thief.write(bytes);
   await once(thief, "close");
-  assert.match(b.log[0] ?? "", /another secret than those of this cluster/);
+  assert.match(b.log[0] ?? "", /does not match the secret of this cluster/);
 });

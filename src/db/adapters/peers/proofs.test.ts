@@ -7,7 +7,7 @@ import { NODE_RUNTIME } from "./runtime.ts";
 
 const secretOf = (letter: string) => new ClusterSecret([letter.repeat(32)], { isRequired: true });
 
-test("a caller gives its proof only to a responder that has proved the same secret", () => {
+test("the handshake initiator sends its proof only to a responder that has proved the same secret", () => {
   const [socket, hello] = [new net.Socket(), Uint8Array.of(1)];
   const outcomes = ["a", "b"].map((letter) => {
     const caller = new InitiatorProof(secretOf("a"), socket, NODE_RUNTIME);

@@ -169,7 +169,7 @@ function readAppendEntries(reader: ByteReader, { from, to, term }: RaftEnvelope)
   const entries = reader.list((at): Entry => {
     const entry = readEntry(reader, prevLogIndex + 1 + at);
     if (entry.term < lastTerm || entry.term > term)
-      reader.fail("the terms of entries go down, or beyond that of the leader");
+      reader.fail("entry terms decrease or exceed the leader's term");
     lastTerm = entry.term;
     return entry;
   });
@@ -182,7 +182,7 @@ function readEntry(reader: ByteReader, index: number): Entry {
   const term = reader.integer();
   if (kind === COMMAND) return { type: "command", command: reader.bytes(), index, term };
   if (kind === MEMBERSHIP) return { type: "membership", membership: readMembership(reader), index, term };
-  if (kind !== NO_OP) reader.fail(`there is no entry of kind ${kind}`);
+  if (kind !== NO_OP) reader.fail(`unknown entry type ${kind}`);
   return { type: "no-op", index, term };
 }
 
@@ -214,7 +214,7 @@ function readInstallSnapshot(reader: ByteReader, envelope: RaftEnvelope): Instal
   const span = { offset: reader.integer(), totalBytes: reader.integer() };
   const membership = readMembership(reader);
   const chunk = reader.bytes();
-  if (span.offset + chunk.length > span.totalBytes) reader.fail("a chunk reaches beyond its snapshot");
+  if (span.offset + chunk.length > span.totalBytes) reader.fail("a chunk extends past the end of its snapshot");
   return { type: "InstallSnapshot", ...envelope, ...proof, ...place, membership, ...span, chunk };
 }
 
@@ -245,6 +245,6 @@ function readMembership(reader: ByteReader): Membership {
 function readIds(reader: ByteReader): readonly NodeId[] {
   const ids = reader.list(() => reader.text());
   const isSorted = ids.every((id, at) => at === 0 || (ids[at - 1] ?? "") < id);
-  if (!isSorted) reader.fail("the members of a list are not sorted, or one is there twice");
+  if (!isSorted) reader.fail("a member list is unsorted or has duplicates");
   return ids;
 }

@@ -126,7 +126,7 @@ export function readReplicaMessage(
 function readReason(reader: ByteReader): RefusedBy {
   const text = reader.text();
   const reason = REFUSALS_BY_LEADER.find((known) => known === text);
-  if (reason === undefined) reader.fail("a refusal has no reason that is known");
+  if (reason === undefined) reader.fail("unknown reason for a rejected proposal");
   return reason ?? "not-leader";
 }
 

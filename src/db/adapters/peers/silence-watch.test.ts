@@ -9,14 +9,14 @@ function pingsUntilDead(watch: SilenceWatch, written: (ping: number) => number):
   return pings;
 }
 
-test("a silent connection is dead at the sixth ping, however much is written to it", () => {
+test("an unresponsive peer connection is declared dead at the sixth ping, regardless of outgoing traffic", () => {
   const [idle, busy] = [() => 0, (ping: number) => ping * 1_000_000];
   assert.equal(pingsUntilDead(new SilenceWatch(4), idle), 6);
   assert.equal(pingsUntilDead(new SilenceWatch(4), busy), 6);
   assert.equal(pingsUntilDead(new SilenceWatch(3), idle), 6);
 });
 
-test("an older peer gets time for the bytes before a ping, up to a limit, until it has answered", () => {
+test("a version 3 peer's ping timeout is extended, up to a limit, for the bytes queued before the ping", () => {
   const [entry, window] = [() => 1_400_000, () => 16_000_000];
   assert.equal(pingsUntilDead(new SilenceWatch(3), entry), 48);
   assert.equal(pingsUntilDead(new SilenceWatch(3), window), 66);

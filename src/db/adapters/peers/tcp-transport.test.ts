@@ -20,7 +20,7 @@ import { frameOf } from "./frames.ts";
 import { writeHelloAnswer } from "./hello.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
-test("messages arrive whole and in order, both ways, and are counted", async (t) => {
+test("TcpTransport delivers messages intact and in order in both directions, and counts them", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(
     new Map([
@@ -51,7 +51,7 @@ test("messages arrive whole and in order, both ways, and are counted", async (t)
   assert.equal(b.transport.statistics().get("a")?.receivedMessages, 500);
 });
 
-test("a connection to a peer is logged with etcd's words, which start scripts wait for", async (t) => {
+test("a new peer connection is logged with etcd's message, which startup scripts wait for", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [b.url]]]));
   b.transport.setPeers(new Map([["a", [a.url]]]));
@@ -69,7 +69,7 @@ test("members on one machine can use Unix sockets", async (t) => {
   await eventually("it arrives", () => b.received.length === 1);
 });
 
-test("what cannot be sent is dropped and counted; a peer that comes back is found again", async (t) => {
+test("TcpTransport drops and counts undeliverable messages, and reconnects to a restarted peer", async (t) => {
   const a = await start(t, "a");
   const first = await start(t, "b");
   const port = first.transport.addresses[0]?.port ?? 0;
@@ -105,13 +105,13 @@ async function requireAttempts(t: TestContext, intervalMs: number, open: PeerSoc
   }
 }
 
-test("a peer whose kernel refuses connections is called at least every 100 ms", (t) =>
+test("after ECONNREFUSED, a peer is redialed at least every 100 ms", (t) =>
   requireAttempts(t, 100, TCP_SOCKETS.connect));
 
-test("a peer that can't be reached is called at least every 300 ms", (t) =>
+test("an unreachable peer is redialed at least every 300 ms", (t) =>
   requireAttempts(t, 300, () => new net.Socket().destroy(new Error("connect EHOSTUNREACH"))));
 
-test("a peer can move to another address, and leave", async (t) => {
+test("setPeers can change a peer's address and remove the peer", async (t) => {
   const [a, old, moved] = [await start(t, "a"), await start(t, "b"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [old.url]]]));
   await connected(a, "b");
@@ -124,13 +124,13 @@ test("a peer can move to another address, and leave", async (t) => {
   assert.equal(a.transport.activeSince("b"), undefined);
 });
 
-test("a peer with several addresses is reached at the one that answers", async (t) => {
+test("a peer with several addresses is reached at the one that accepts connections", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:1`, b.url]]]));
   await connected(a, "b");
 });
 
-test("what doesn't fit into the queue is dropped and counted", async (t) => {
+test("messages that exceed the peer send queue limit are dropped and counted", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [b.url]]]));
   await connected(a, "b");
@@ -140,7 +140,7 @@ test("what doesn't fit into the queue is dropped and counted", async (t) => {
   assert.ok(dropped > 0 && dropped < 100, String(dropped));
 });
 
-test("HTTP on the peer port is handed on; without a handler it is closed", async (t) => {
+test("an HTTP connection to the peer port goes to onHttp, or is closed if there is no handler", async (t) => {
   const server = http.createServer((request, response) => response.end(`you asked for ${request.url}`));
   const a = await start(t, "a", { onHttp: (socket) => server.emit("connection", socket) });
   const answer = await fetch(`${a.url}/members`);
@@ -150,7 +150,7 @@ test("HTTP on the peer port is handed on; without a handler it is closed", async
   await assert.rejects(fetch(`${b.url}/members`));
 });
 
-test("an occupied address is one clear line", async (t) => {
+test("listening on a peer address that is in use fails with a one-line ListenError", async (t) => {
   const a = await start(t, "a");
   const port = a.transport.addresses[0]?.port ?? 0;
   await assert.rejects(start(t, "b", { listen: [{ host: LOCALHOST, port }] }), {
@@ -159,7 +159,7 @@ test("an occupied address is one clear line", async (t) => {
   });
 });
 
-test("close() leaves nothing open, also if a peer answers a connection attempt just then", async (t) => {
+test("TcpTransport.close leaks no socket or timer if a handshake response arrives at the same time", async (t) => {
   const greeted = Promise.withResolvers<net.Socket>();
   const peer = net.createServer((socket) => socket.once("data", () => greeted.resolve(socket)));
   await new Promise<void>((resolve) => peer.listen(0, LOCALHOST, resolve));

@@ -123,7 +123,7 @@ export class TcpTransport {
       if (addresses.length === 0)
         this.options.log(
           "warn",
-          `none of the URLs of ${this.describe(id)} can be called: ${urls.join(", ") || "none"}`,
+          `none of the URLs of ${this.describe(id)} is a usable peer URL: ${urls.join(", ") || "none"}`,
         );
       const peer = this.peers.get(id);
       peer?.urgent.setAddresses(addresses);

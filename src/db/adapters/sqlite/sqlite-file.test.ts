@@ -22,7 +22,7 @@ function puts(count: number, valueBytes: number, first = 0) {
   });
 }
 
-test("a range and a batch preserve the order of rows, zero bytes, invalid UTF-8 and empty values", async () => {
+test("SQLite range and batch reads preserve row order, zero bytes, invalid UTF-8 and empty values", async () => {
   const file = open(newPath());
   const values = ["", "00", "00ff00", "c328", "efbbbf", "fffe00", "00".repeat(5000)];
   const rows = Array.from({ length: 700 }, (_, at) => ({
@@ -44,7 +44,7 @@ test("a range and a batch preserve the order of rows, zero bytes, invalid UTF-8 
   await file.close();
 });
 
-test("the WAL is empty after every flush, even if the event loop keeps reading", async () => {
+test("SQLite's WAL is empty after every flush, even if the event loop keeps reading", async () => {
   const file = open(newPath());
   for (let round = 0; round < 5; round++) {
     const { flushed } = file.write([puts(100, 1000, 100 * round)]);
@@ -56,7 +56,7 @@ test("the WAL is empty after every flush, even if the event loop keeps reading",
   assert.deepEqual(readdirSync(path.dirname(file.path)), ["1.sqlite"]);
 });
 
-test("a view postpones the checkpoint, whose size is reported, until the view is closed", async () => {
+test("an open read view postpones the SQLite checkpoint, and the pending checkpoint size is reported", async () => {
   const file = open(newPath());
   const view = file.view();
   const bytesBefore = statSync(file.path).size;
@@ -69,7 +69,7 @@ test("a view postpones the checkpoint, whose size is reported, until the view is
   await file.close();
 });
 
-test("the WAL does not grow if each view is replaced as soon as it is closed", async () => {
+test("SQLite's WAL does not grow if each view is replaced as soon as it is closed", async () => {
   const file = open(newPath());
   for (let round = 0; round < 10; round++) {
     const view = file.view();
@@ -107,7 +107,7 @@ test("after a crash, a read-only open finds the rows in the WAL, and changes no 
   }
 });
 
-test("a truncated file is reported as corrupt", async () => {
+test("a truncated SQLite file is reported as corrupt", async () => {
   const file = open(newPath());
   await file.write([puts(2000, 100)]).flushed;
   await file.close();
@@ -119,7 +119,7 @@ test("a truncated file is reported as corrupt", async () => {
   }
 });
 
-test("a damaged free list is reported when the file is opened, instead of failing a later write", async () => {
+test("a corrupt SQLite free list is reported when the file is opened, instead of failing a later write", async () => {
   const file = open(newPath());
   const rows = puts(10, 20_000);
   await file.write([rows, rows.map((row) => ({ ...row, value: undefined }))]).flushed;
@@ -131,7 +131,7 @@ test("a damaged free list is reported when the file is opened, instead of failin
   assert.throws(() => open(file.path), { name: "CorruptionError", message: /list of free pages/ });
 });
 
-test("a file with a damaged schema can be closed after its corruption was found", async () => {
+test("a SQLite file with a corrupt schema can be closed after its corruption was found", async () => {
   const name = newPath();
   await open(name).close();
   writeFileSync(name, readFileSync(name, "latin1").replaceAll("(k BLOB", "(j BLOB"), "latin1");
@@ -147,7 +147,7 @@ test("only the owner can read the database and its WAL", async () => {
   await file.close();
 });
 
-test("the estimated size of a copy is within 10 % of its real size", async () => {
+test("the estimated size of a SQLite copy is within 10 % of its real size", async () => {
   for (const valueBytes of [30, 1200, 4200, 8300, 100_000]) {
     const rows = puts(Math.ceil(1e6 / (valueBytes + 60)), valueBytes);
     const file = newPath();

@@ -32,14 +32,14 @@ async function oldDirectory() {
   return { directory, engines, engine, state, [Symbol.asyncDispose]: () => engines.close() };
 }
 
-test("an old directory keeps lmdb through a defragmentation, and for a new engine", async () => {
+test("a version 2 store directory keeps using lmdb after defragmentation and for new engines", async () => {
   await using old = await oldDirectory();
   await old.engines.defragment();
   old.engines.open("b");
   assert.deepEqual(old.state(), { version: 2, files: ["a/2.mdb", "a/2.mdb-lock", "b/1.mdb", "b/1.mdb-lock"] });
 });
 
-test("a conversion keeps open views and concurrent commits, and includes an engine that is opened meanwhile", async () => {
+test("conversion to SQLite preserves open views and concurrent commits, and covers newly opened engines", async () => {
   await using old = await oldDirectory();
   const { engines, engine } = old;
   const view = engine.view();
@@ -64,7 +64,7 @@ const FAULTS: Record<string, (builder: FileBuilder, file: string) => Partial<Fil
 };
 
 for (const [fault, inject] of Object.entries(FAULTS)) {
-  test(`a copy with ${fault} is discarded, and is not reported as corruption`, async (t) => {
+  test(`a converted SQLite copy with ${fault} is discarded, and is not reported as corruption`, async (t) => {
     await using old = await oldDirectory();
     const { build } = SQLITE;
     t.mock.method(SQLITE, "build", (file: string) => {

@@ -76,7 +76,7 @@ function readingCopy<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    throw faultyCopy(error instanceof CorruptionError ? "it has a damaged page" : messageOf(error));
+    throw faultyCopy(error instanceof CorruptionError ? "it has a corrupt page" : messageOf(error));
   }
 }
 

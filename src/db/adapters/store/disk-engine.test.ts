@@ -38,12 +38,12 @@ for (const newFormat of [SQLITE, LMDB])
       return engine;
     }
 
-    describeEngine("the engine port", () => {
+    describeEngine("the Engine interface", () => {
       const engine = openEngine();
       return { engine, flush: () => engine.flushed(), crash: undefined };
     });
 
-    test("a range over large rows copies few of them at a time, and returns all", async () => {
+    test("a range over large rows returns all of them, but copies only a few at a time", async () => {
       const engine = openEngine();
       const value = new Uint8Array(512 * 1024);
       engine.commit(Array.from({ length: 40 }, (_, n) => ({ table: "key", key: key(n), value })));
@@ -55,7 +55,7 @@ for (const newFormat of [SQLITE, LMDB])
       assert.equal([...engine.range("key", {})].length, 40);
     });
 
-    test(`reads are those of the engine in memory, whatever of the commits is visible in the file already (KEELSON_SEED=${seed})`, async () => {
+    test(`DiskEngine reads match MemoryEngine with any number of pending commits (KEELSON_SEED=${seed})`, async () => {
       const random = new Prng(`${seed}/lmdb-engine`);
       const [engine, model] = [openEngine(), new MemoryEngine()];
       for (let round = 0; round < 120; round++) {
@@ -84,7 +84,7 @@ for (const newFormat of [SQLITE, LMDB])
       assert.equal(engine.flushedCommits, engine.commits);
     });
 
-    test("what was flushed is found when the engine is opened again", async () => {
+    test("flushed commits survive reopening the engine", async () => {
       const directory = path.join(scratch, "again");
       const first = new DiskEngine(directory, { newFormat, onFailure: (error) => assert.fail(error) });
       first.commit(Array.from({ length: 5000 }, (_, n) => put(n, "one")));
@@ -96,7 +96,7 @@ for (const newFormat of [SQLITE, LMDB])
       assert.deepEqual(rows.slice(6, 9), ["k000006=one", "k000007=two", "k000009=one"]);
     });
 
-    test("a view with commits that are on their way stays as it was, through a defragmentation as well", async () => {
+    test("a read view includes pending commits, and is unaffected by later commits and defragmentation", async () => {
       const engine = openEngine();
       engine.commit([put(1, "a")]);
       await engine.flushed();
@@ -120,7 +120,7 @@ for (const newFormat of [SQLITE, LMDB])
       for (let pass = 0; pass < 2; pass++) assert.deepEqual(lengths(), [20_000, 1, 20_000, 20_000]);
     });
 
-    test("a view lasts as long as it is being read", async () => {
+    test("a read view does not time out while it is being read", async () => {
       const msMax = 100;
       const engine = openEngine(undefined, msMax);
       engine.commit(Array.from({ length: 10 }, (_, n) => put(n, "v")));
@@ -133,7 +133,7 @@ for (const newFormat of [SQLITE, LMDB])
       assert.equal(rows, 10);
     });
 
-    test("a view that was open for too long ends with an error, and holds nothing", async () => {
+    test("an idle read view times out, and later reads throw", async () => {
       const engine = openEngine(undefined, 1);
       engine.commit([put(1, "a")]);
       const view = engine.view();
@@ -167,7 +167,7 @@ for (const newFormat of [SQLITE, LMDB])
       assert.equal(rowsOf(openEngine(directory)).length, 2001);
     });
 
-    test("a defragmented file takes writes of every size, again and again", async () => {
+    test("a defragmented file accepts further small and large writes", async () => {
       const rounds = newFormat === LMDB ? 12 : 2; // lmdb's own copy function failed only occasionally
       const big = (n: number): Write => ({ table: "key", key: key(n), value: Buffer.alloc(100_000, n) });
       for (let round = 0; round < rounds; round++) {
@@ -188,7 +188,7 @@ for (const newFormat of [SQLITE, LMDB])
       }
     });
 
-    test("the only row comes and goes", async () => {
+    test("the only row of a table can be inserted and deleted repeatedly", async () => {
       const engine = openEngine();
       for (let round = 0; round < 20; round++) {
         engine.commit([put(1, "here")]);

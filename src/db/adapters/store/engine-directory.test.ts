@@ -10,7 +10,7 @@ const identity = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn
 const onFailure = (error: Error): void => assert.fail(error);
 const row = { table: "key", key: Buffer.from("k"), value: Buffer.from("v") } as const;
 
-test("engines are opened by name, listed, and found again with what they hold", async () => {
+test("EngineDirectory opens and lists engines by name, and their data survives reopening", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   const engines = new EngineDirectory(directory, { identity, onFailure });
   assert.deepEqual(engines.list(), []);
@@ -24,7 +24,7 @@ test("engines are opened by name, listed, and found again with what they hold", 
   await again.close();
 });
 
-test("a view of a removed engine stays readable, and its name is free for an empty one", async () => {
+test("a view of a removed engine stays readable, and the name can be reused for a new engine", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   const engines = new EngineDirectory(directory, { identity, onFailure });
   const engine = engines.open("a");
@@ -41,7 +41,7 @@ test("a view of a removed engine stays readable, and its name is free for an emp
   assert.deepEqual(readdirSync(directory).sort(), ["a", "version"]);
 });
 
-test("defragmenting ends when the engine is removed meanwhile", { timeout: 10_000 }, async () => {
+test("defragmentation finishes if the engine is removed concurrently", { timeout: 10_000 }, async () => {
   const engines = new EngineDirectory(path.join(temporaryDirectory(), "engines"), { identity, onFailure });
   const engine = engines.open("a");
   for (let commit = 0; commit < 2; commit++) engine.commit([row]);
@@ -51,7 +51,7 @@ test("defragmenting ends when the engine is removed meanwhile", { timeout: 10_00
   await engines.close();
 });
 
-test("what a crash left of a removed engine is no engine, and goes", async () => {
+test("EngineDirectory deletes a partly removed engine that a crash left behind", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   mkdirSync(path.join(directory, "a.removed"));
@@ -60,7 +60,7 @@ test("what a crash left of a removed engine is no engine, and goes", async () =>
   assert.deepEqual(readdirSync(directory), ["version"]);
 });
 
-test("a directory of version 1 is read, and becomes one of version 2, which a binary of version 1 refuses", async () => {
+test("opening a version 1 store directory upgrades it to format version 2", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");
@@ -70,7 +70,7 @@ test("a directory of version 1 is read, and becomes one of version 2, which a bi
   assert.equal(readFileSync(version, "utf8"), text.replace('"version":3', '"version":2'));
 });
 
-test("a foreign, newer or damaged directory is refused with one line, and nothing is written", async () => {
+test("a foreign, newer or corrupt store directory is rejected without being modified", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");

@@ -83,7 +83,7 @@ function writeVersion(file: string, identity: Identity, version: number): void {
 /** Returns the format version. */
 function checkContent(file: string, text: string, identity: Identity): number {
   const { success, data: content } = CONTENT.safeParse(parsed(text));
-  if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "it is not what this program wrote");
+  if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "not a valid Keelson version file");
   if (content.version < 1 || content.version > SQLITE_VERSION) {
     const known = `this program reads versions 1 to ${SQLITE_VERSION}`;
     throw new IncompatibleError(
