@@ -20,7 +20,7 @@ export interface User {
   readonly name: string;
   /** Sorted. */
   readonly roles: readonly string[];
-  /** A bcrypt hash. Undefined: the user signs in by certificate only. */
+  /** A bcrypt hash, or undefined if the user authenticates only by certificate. */
   readonly passwordHash: string | undefined;
   /**
    * The auth revision at which the user, its password or the token key was last replaced. A principal with an older one
@@ -30,24 +30,24 @@ export interface User {
 }
 
 /**
- * The identity on whose behalf a command runs. "cluster": the cluster itself, such as a leader that revokes an expired
- * lease.
+ * The identity on whose behalf a command runs. "cluster" is for internal commands, such as the leader's revocation of
+ * an expired lease.
  */
 export type Principal = "cluster" | Pick<User, "name" | "since">;
 
 /** The `since` of a certificate that names an unknown user. No revision reaches it. */
 export const NO_SUCH_USER = Number.MAX_SAFE_INTEGER;
 
-/** A command with its principal; undefined: anonymous. */
+/** A command with its principal. `by` is undefined for an anonymous caller. */
 export interface Attributed {
   readonly by?: Principal | undefined;
 }
 
 export type AuthChange =
-  /** `tokenKey`: random; tokens are signed with it until authentication is turned off. */
+  /** The random `tokenKey` signs tokens until the key is rotated or authentication is disabled. */
   | { readonly type: "enable"; readonly tokenKey: Uint8Array }
   | { readonly type: "disable" }
-  /** Gives a restored cluster with authentication on its token key. Only the first one takes effect. */
+  /** Sets the token key of a restored cluster that has authentication enabled. Only the first one takes effect. */
   | { readonly type: "token-key"; readonly tokenKey: Uint8Array }
   /** Replaces the token key, and invalidates all earlier tokens and principals. */
   | { readonly type: "rotate-token-key"; readonly tokenKey: Uint8Array }
@@ -61,7 +61,7 @@ export type AuthChange =
   | { readonly type: "role-grant"; readonly role: string; readonly permission: KeyPermission }
   | { readonly type: "role-revoke"; readonly role: string; readonly permission: KeyPermission };
 
-/** Why a command is refused. It changed nothing. */
+/** The reason why a command was rejected. A rejected command changes nothing. */
 export type AuthRefusal =
   | "not-enabled"
   | "root-user-missing"
@@ -72,7 +72,7 @@ export type AuthRefusal =
   | "role-not-found"
   | "role-not-granted"
   | "permission-not-granted"
-  /** It would delete the user root or the role root, or separate them, while authentication is on. */
+  /** The change would delete the root user or role, or revoke that role from root, while authentication is on. */
   | "root-is-needed"
   | "not-signed-in"
   /** The user, or its password, has changed since it signed in. */

@@ -12,9 +12,9 @@ import {
 /** The whole auth state of a cluster. */
 export interface AuthRecord {
   readonly isEnabled: boolean;
-  /** Counts the changes, from 1. */
+  /** The auth revision, which starts at 1 and increases with each change. */
   readonly revision: number;
-  /** Empty: there is none. */
+  /** The key that signs tokens, or an empty array if there is none. */
   readonly tokenKey: Uint8Array;
   readonly users: readonly User[];
   readonly roles: readonly AuthRole[];
@@ -48,7 +48,7 @@ export function writeRecord({ isEnabled, revision, tokenKey, users, roles }: Aut
   return writer.finish();
 }
 
-/** Undefined: these bytes have another format. */
+/** Decodes an auth record. Returns undefined if the bytes are malformed or have an unknown format version. */
 export function readRecord(bytes: Uint8Array): AuthRecord | undefined {
   const reader = new ByteReader(bytes);
   if (reader.uint8() !== FORMAT_VERSION) return undefined;

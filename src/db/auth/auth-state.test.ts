@@ -123,7 +123,7 @@ test("in the log no user can be taken for the cluster", () => {
   assert.throws(() => written({ name: "root", since: 0 }));
 });
 
-/** Why the user "certificate", who has the role "app", may not read a key of that role. */
+/** Checks a read of "app/a" by the user "certificate", who has the role "app". Returns the rejection, if any. */
 function refusalOfRead(auth: AuthState): string | undefined {
   const user = { name: "certificate", since: auth.user("certificate")?.since ?? 0 };
   return auth.refusalOf(user, readOf({ key: bytes("app/a") }));

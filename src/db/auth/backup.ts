@@ -8,7 +8,7 @@ import { type AuthState, RECORD } from "./auth-state.ts";
 
 const ENABLED = "authEnabled";
 const REVISION = "authRevision";
-/** Tags and lengths of a message's fields, at most. */
+/** An upper bound on the size of one protobuf field's tag and length. */
 const FIELD_BYTES = 12;
 
 /**
@@ -16,7 +16,7 @@ const FIELD_BYTES = 12;
  * emoji sorts before "Ａ".
  */
 export function bucketsOf({ isEnabled, revision, users, roles }: AuthState): readonly BucketRows[] {
-  if (revision === 1) return []; // they were never changed
+  if (revision === 1) return []; // the auth state was never changed
   const revisionBytes = new Uint8Array(8);
   new DataView(revisionBytes.buffer).setBigUint64(0, BigInt(revision));
   return [
@@ -33,7 +33,7 @@ export function bucketsOf({ isEnabled, revision, users, roles }: AuthState): rea
 }
 
 function sorted(rows: readonly Row[]): readonly Row[] {
-  const textOf = ([key]: Row) => keyInterval(key, undefined).from; // its order is that of the bytes
+  const textOf = ([key]: Row) => keyInterval(key, undefined).from; // these strings sort in byte order
   return rows.toSorted((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
 }
 
@@ -50,7 +50,7 @@ export function restoreUsers(store: Store, rowsOf: (bucket: string) => Iterable<
   const revision = storedRevision + 1;
   const users = [...rowsOf("authUsers")].map(([, bytes]) => ({ ...decodeUser(bytes), since: revision }));
   const roles = [...rowsOf("authRoles")].map(([, bytes]) => decodeRole(bytes));
-  if (storedRevision === 1 && users.length + roles.length === 0) return; // there have never been any
+  if (storedRevision === 1 && users.length + roles.length === 0) return; // the backup never had users or roles
   const record: AuthRecord = {
     ...NO_USERS,
     isEnabled: settings.get(ENABLED)?.[0] === 1,

@@ -12,7 +12,7 @@ const cluster = (members: IdentifiedReport["members"], more: Partial<IdentifiedR
 });
 const [a, b, c] = [member(1n, "a"), member(2n, "b"), member(4n, "c")];
 
-/** The decision of the seed a, with the id 1. Reports after the second are from peers that are no seeds. */
+/** Returns the startup decision of initial member a (ID 1). Only the first two reports are from initial members. */
 function decide(reports: readonly (PeerReport | undefined)[], self: Partial<Parameters<typeof decideStart>[0]> = {}) {
   const answers = reports.map((report, at) => ({ peer: peer("bcd"[at] ?? ""), isSeed: at < 2, report }));
   return decideStart({ ...peer("a"), id: 1n, isSeed: true, isLearner: false, hasListened: true, ...self }, answers)

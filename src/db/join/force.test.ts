@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { livingPeers } from "./force.ts";
 import type { IdentifiedReport } from "./reports.ts";
 
-/** The number of peers that keep member 1 of three from being forced. */
+/** Returns the number of peers that prevent --force-new-cluster on member 1 of three. */
 function living(...reports: readonly Partial<IdentifiedReport>[]): number {
   const base = { type: "member", clusterId: 7n, members: [], voters: [], isLeader: false, servesJoin: true } as const;
   const answers = reports.map((more) => ({

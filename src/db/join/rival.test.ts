@@ -6,7 +6,7 @@ import { type Claimed, findRival } from "./rival.ts";
 const peer = (name: string) => ({ name, peerUrls: [`http://${name}`] });
 const listed = (name: string) => ({ id: 1n, ...peer(name), clientUrls: [], isLearner: false });
 
-/** Whether a, of cluster 5, yields to the report of b. */
+/** Whether member a of cluster 5 treats the cluster that b reports as a rival that takes precedence. */
 function yields(more: Partial<IdentifiedReport>, self: Partial<Claimed> = {}, isSeed = false): boolean {
   const cluster = { clusterId: 7n, members: ["a", "b", "c"].map(listed), voters: [1n, 2n, 3n] };
   const report = { type: "member", ...cluster, isLeader: true, servesJoin: true, ...more } as const;

@@ -5,8 +5,8 @@ import { startAnnouncing } from "./announcer.ts";
 const member = (id: bigint) => ({ id, name: `m${id}`, peerUrls: [`http://m${id}`], clientUrls: [], isLearner: false });
 
 /**
- * The addressees of member 4 in two intervals, in which none answers. The seeds are 1 and 2, 3 answers pings, and the
- * connection to 5 is silent.
+ * Returns the URLs that member 4 announces itself to during two intervals, in which no announcement gets a response.
+ * Members 1 and 2 are initial members, 3 responds to pings, and 5 is connected but unresponsive.
  */
 function addressees({ applied = [3n, 4n, 5n], clusterVersion = 4 }): readonly string[] {
   const urls: string[] = [];

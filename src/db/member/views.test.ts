@@ -1,4 +1,4 @@
-// The type checker runs this test: each line that writes past the log must be an error.
+// This is a compile-time test: each method that would bypass the Raft log must be a type error.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberInMemory } from "../../../test/support/memory-host.ts";

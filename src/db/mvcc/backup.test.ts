@@ -1,4 +1,4 @@
-// Backups: what comes back, whatever the sizes, and what is refused.
+// Tests backup round trips with data of various sizes, and the rejection of invalid files.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finish, MessageWriter } from "../../base/index.ts";

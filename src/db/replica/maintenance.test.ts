@@ -4,12 +4,12 @@ import { MemoryEngine, Store, WatchableStore, type Write } from "../mvcc/index.t
 import { Maintenance } from "./maintenance.ts";
 
 const COMMIT_ROWS = 5000;
-/** Twice as many, and a few rows of the store's own. */
+/** Twice COMMIT_ROWS, plus a few metadata rows. */
 const ROWS_MAX = 10_010;
 const KEYS = 30_000;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
-/** Notes how many rows it gets at once. */
+/** Records the number of rows in the largest commit. */
 class NotingEngine extends MemoryEngine {
   largest = 0;
 

@@ -10,7 +10,10 @@ test("by revisions: the last ones are kept", () => {
   assert.deepEqual([policy(5), policy(100), policy(101), policy(1000)], [0, 0, 1, 900]);
 });
 
-/** Starts of a member that keeps 1,000 ms. Each has a monotonic clock of its own, and returns a check after `ms`. */
+/**
+ * Returns a function that simulates a startup with a retention of 1,000 ms and a fresh monotonic clock. Each startup
+ * returns a function that evaluates the policy `ms` after that startup.
+ */
 function periodicStarts(): (wallMs: number) => (ms: number, revision: number) => number {
   let kept = "[]";
   const note = {

@@ -4,7 +4,7 @@ import { systemClock } from "../../adapters/index.ts";
 import { nodeIdOf } from "../../replica/index.ts";
 import { handOver } from "./hand-over.ts";
 
-/** A leader, 1, with two followers, of which 3 has less of the log; `connected` are those that answer. */
+/** Creates leader 1 with followers 2 and 3, of which 3 is further behind. `connected` lists the reachable ones. */
 function leaderOfThree(connected: ReadonlySet<bigint>) {
   const progress = new Map([
     [nodeIdOf(3n), { matchIndex: 5, misses: 0 }],

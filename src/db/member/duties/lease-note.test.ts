@@ -5,16 +5,16 @@ import { LeaseNote } from "./lease-note.ts";
 
 const TTL_SECONDS = 8;
 
-/** One machine with a member that runs again and again. The leader's part is modelled: it takes the known expiries. */
+/** Models a machine whose member restarts repeatedly and, as leader, adopts the saved lease expiries. */
 class Machine {
   boot = "first";
   bootMs = 0;
-  /** Time that no clock has counted from zero. */
+  /** The real elapsed time, which reboots do not reset. */
   trueMs = 0;
   text: string | undefined;
   term = 0;
   readonly leases = new Set<bigint>();
-  /** Until when each holder believes in its lease, in true time. */
+  /** The real time until which each holder considers its lease valid. */
   readonly believed = new Map<bigint, number>();
 
   pass(ms: number): void {

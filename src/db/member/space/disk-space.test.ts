@@ -6,7 +6,7 @@ import type { SpaceParts } from "./parts.ts";
 const MIB = 1024 * 1024;
 const IDLE = { isAlarmed: false, isHolding: false };
 
-/** A lone member whose clock stands still, and whose log has its spare segment. */
+/** Creates a single-member cluster with a frozen clock, whose next WAL segment is already preallocated. */
 function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
   const disk = { freeBytes: freeMib * MIB };
   const replica = {

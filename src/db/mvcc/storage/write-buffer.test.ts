@@ -8,7 +8,7 @@ import { MemoryEngine } from "./memory-engine.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const keyOf = (number: number): Uint8Array => Uint8Array.of(number);
-/** Some are too large to share a buffer. */
+/** Some of these values are too large to share a buffer. */
 const contentOf = (number: number): Uint8Array => new Uint8Array(number % 7 === 0 ? 5000 : 1 + number).fill(number);
 const numbersIn = (rows: EngineReader, from: number, to: number): (number | undefined)[] =>
   [...rows.range("key", { from: keyOf(from), to: keyOf(to) })].map(([key]) => key[0]);

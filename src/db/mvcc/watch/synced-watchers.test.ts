@@ -1,4 +1,4 @@
-// The index of watchers gives each the events that it wants, without comparing every event with every watcher.
+// Tests that SyncedWatchers finds each watcher's events without comparing every event with every watcher.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../base/index.ts";

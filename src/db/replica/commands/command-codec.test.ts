@@ -92,7 +92,7 @@ test("bytes that are no command are refused, whatever they are", () => {
     fc.property(damaged, ([command, changes, cut]) => {
       const bytes = encodeProposal({ member: 1n, incarnation: 2, number: 3 }, command).slice();
       for (const [at, byte] of changes) if (at < bytes.length) bytes[at] = byte;
-      decodeProposal(bytes); // anything but an exception
+      decodeProposal(bytes); // must not throw
       const rest = decodeProposal(bytes.subarray(0, bytes.length - 1 - (cut % bytes.length)));
       // A transaction's last field is optional: older members did not write it.
       assert.ok(rest === undefined || rest.type === "txn");
@@ -103,7 +103,7 @@ test("bytes that are no command are refused, whatever they are", () => {
   );
 });
 
-/** What a field means that is left out. */
+/** Fills in the default values of omitted fields. */
 function withDefaults(command: MemberCommand): unknown {
   switch (command.type) {
     case "put":
@@ -154,7 +154,7 @@ function asStoreCommand(command: MemberCommand | undefined): Command {
   return command as Command;
 }
 
-/** As a text, in which only what is there counts: a Buffer is the same as a Uint8Array. */
+/** Formats a value for comparison, ignoring property order and the difference between Buffer and Uint8Array. */
 function described(value: unknown): string {
   if (typeof value === "bigint") return `${value}n`;
   if (value instanceof Uint8Array) return `<${Buffer.from(value).toString("latin1")}>`;

@@ -33,7 +33,7 @@ interface Cluster {
   readonly forMs?: number;
 }
 
-/** The changes of the verdict on the leader of three, with their times. */
+/** Simulates the leader of three members, and returns each change of its disk fault with the time. */
 function verdicts({ own, others, writeEveryMs = 20, forMs = 20_000 }: Cluster): [number, DiskFault | undefined][] {
   const health = new DiskHealth(SETTINGS);
   const logs = [own, others, others].map(logWith);
@@ -95,7 +95,7 @@ test("the time in which the process was stopped doesn't count", () => {
   );
 });
 
-/** The first time from `leadsFrom` on at which a store is a fault, if each of its commits takes `commitMs`. */
+/** Returns the first time from `leadsFrom` on at which a store whose commits take `commitMs` is reported as hung. */
 function storeFaultAt({ commitMs, leadsFrom }: { commitMs: number; leadsFrom: number }): number | undefined {
   const health = new DiskHealth(SETTINGS);
   for (let now = 0; now < 300_000; now += 100) {

@@ -11,7 +11,7 @@ interface Situation {
   readonly c?: Partial<ProgressStatus>;
 }
 
-/** The step of leader a. Follower c has more of the log than b. */
+/** Returns the next resignation step of leader a. Follower c has a higher match index than b. */
 function step(fault: DiskFault, { tried = [], isResting = false, transferTarget, c }: Situation = {}): string {
   const sound = { nextIndex: 10, state: "replicate", misses: 0 } as const;
   const progress = new Map<string, ProgressStatus>([

@@ -48,7 +48,7 @@ test("any flipped bit of a committed row is damage, and the refused store stays 
     ...[...sound.range("key", {})].slice(0, 5).map((row) => ["key", row] as const),
   ];
   for (const [table, [key, value]] of rows) {
-    // Without its row there is no checksum to compare with.
+    // Don't corrupt the key of the checksum row, because there would be no checksum to compare with.
     const from = Buffer.from(key).toString() === "checksum" ? key.length : 0;
     for (let bit = 8 * from; bit < 8 * (key.length + value.length); bit++) {
       const row = Buffer.concat([key, value]);

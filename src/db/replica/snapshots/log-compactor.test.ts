@@ -1,4 +1,4 @@
-// Up to where a member forgets its log.
+// Tests how far a member compacts its Raft log.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CrashDisk } from "../../../lab/simulator/index.ts";

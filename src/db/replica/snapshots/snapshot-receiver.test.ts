@@ -9,7 +9,7 @@ import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { decodeSnapshotRef } from "./snapshot-ref.ts";
 
 const KEYS = 40;
-/** So large that a few keys make a commit of the loader. */
+/** Large enough that the snapshot loader commits after every few keys. */
 const VALUE = new Uint8Array(1024 * 1024);
 
 function chunksOfStore(value = VALUE): readonly Uint8Array[] {
@@ -19,7 +19,7 @@ function chunksOfStore(value = VALUE): readonly Uint8Array[] {
   return [...source.snapshot()];
 }
 
-/** A receiver over an engine that flushes when it is told to. */
+/** Creates a receiver whose engine flushes only when the test calls `flush`. */
 function received() {
   const engine = new MemoryEngine();
   /** The engines of further stores. */
@@ -78,7 +78,7 @@ test("while the disk is behind chunks are not acknowledged; then the leader hear
       sequence++;
       continue;
     }
-    receiver.receive(message); // the leader sends it again: it is not taken in twice
+    receiver.receive(message); // a retransmitted chunk must not be loaded twice
     assert.equal(answers()[0]?.nextSequence, acknowledged.at(-1));
     engine.flush();
     receiver.tick();

@@ -38,8 +38,8 @@ test("a follower that has lost the beginning of a store gets the whole store aga
 });
 
 /**
- * A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a
- * probe.
+ * Creates a sender on a stream transport that has sent chunks 0 and 1. `sent` returns the chunks sent since its last
+ * call, with "?" for a probe.
  */
 function onStream({ isHeard = true } = {}) {
   const outbox = new ReplicaOutbox();
@@ -82,13 +82,13 @@ test("chunks that a stream has lost are sent again, once", () => {
 
 test("late answers to chunks behind a gap cause no second repetition", () => {
   const { answer, wait, sent } = onStream();
-  // Chunk 0 is lost. The answers to chunk 1 and to the first probe are five ticks apart.
+  // Chunk 0 is lost. The responses to chunk 1 and to the first probe are five ticks apart.
   for (let answers = 0; answers < 2; answers++) {
     wait(5);
     answer(0);
   }
   assert.deepEqual(sent(), ["?", 0, 1, "?"]);
-  // The repetition is lost, too.
+  // The retransmission is lost, too.
   wait(5);
   answer(0);
   assert.deepEqual(sent(), ["?", 0, 1]);
