@@ -144,7 +144,7 @@ export function readChange(reader: ByteReader): AuthChange {
 
 /** A revision of 0 stands for the cluster. */
 export function writePrincipal(writer: ByteWriter, principal: Principal): void {
-  assert(principal === "cluster" || principal.since > 0, "no user is taken for the cluster");
+  assert(principal === "cluster" || principal.since > 0, "revision 0 is reserved for the cluster principal");
   writer.varint(principal === "cluster" ? 0 : principal.since);
   if (principal !== "cluster") writer.text(principal.name);
 }

@@ -28,7 +28,7 @@ function withUsers(): { readonly store: Store; readonly auth: AuthState } {
   return { store, auth };
 }
 
-test("what a store holds is the same when it is opened again", () => {
+test("AuthState reloads the same users, roles and token key from its store", () => {
   const { store, auth } = withUsers();
   const again = new AuthState(store);
   const shown = ({ users, roles, revision, isEnabled, tokenKey }: AuthState) => [
@@ -53,7 +53,7 @@ function restoredFrom(file: Buffer): AuthState {
   return new AuthState(copy);
 }
 
-test("a backup has users and roles, but not the key that tokens are signed with; older tokens are invalid", () => {
+test("a backup includes users and roles but not the token key, and a restore invalidates old tokens", () => {
   const { store, auth } = withUsers();
   const file = backupOf({ store, auth });
   assert.equal(file.includes("a key"), false);
@@ -66,7 +66,7 @@ test("a backup has users and roles, but not the key that tokens are signed with;
   assert.deepEqual([restored.isEnabled, restored.revision, restored.tokenKey.length], [true, auth.revision + 1, 0]);
 });
 
-test("the revision of a backup counts even if all users were deleted: a token of one is not valid for a later one", () => {
+test("a restore advances the auth revision even if all users were deleted, so old tokens stay invalid", () => {
   const { store, auth } = withUsers();
   const changes: readonly AuthChange[] = [
     { type: "disable" },
@@ -79,7 +79,7 @@ test("the revision of a backup counts even if all users were deleted: a token of
   assert.equal(restoredFrom(backupOf({ store, auth })).revision, auth.revision + 1);
 });
 
-test("a backup has the names of users and roles in the order of their bytes", () => {
+test("a backup stores user and role names in byte order", () => {
   const auth = new AuthState(new Store(new MemoryEngine()));
   const names = ["a", "Ａ", "😀"];
   for (const name of names.toReversed()) {
@@ -95,7 +95,7 @@ test("a backup has the names of users and roles in the order of their bytes", ()
     );
 });
 
-test("a change that is refused, or changes nothing, leaves the revision", () => {
+test("a rejected or no-op auth change does not advance the auth revision", () => {
   const { auth } = withUsers();
   const { revision } = auth;
   const apply = (change: AuthChange) => auth.apply({ type: "auth", change, by: "cluster" });
@@ -108,7 +108,7 @@ test("a change that is refused, or changes nothing, leaves the revision", () => 
   assert.deepEqual(auth.apply({ type: "auth", change: { type: "disable" } }), { refused: "not-signed-in" });
 });
 
-test("in the log no user can be taken for the cluster", () => {
+test("no user principal is encoded like the cluster principal", () => {
   const written = (principal: Principal): ByteReader => {
     const writer = new ByteWriter(16);
     writePrincipal(writer, principal);
@@ -133,21 +133,21 @@ function change(auth: AuthState, ...changes: readonly AuthChange[]): void {
   for (const change of changes) assert.deepEqual(auth.apply({ type: "auth", change, by: "cluster" }), { type: "auth" });
 }
 
-test("a permission that was in use ends as soon as its role loses it", () => {
+test("revoking a permission from a role takes effect immediately, even if it was cached", () => {
   const { auth } = withUsers();
   assert.equal(refusalOfRead(auth), undefined);
   change(auth, { type: "role-revoke", role: "app", permission: APP });
   assert.equal(refusalOfRead(auth), "permission-denied");
 });
 
-test("the users of a deleted role don't get a new role of the same name", () => {
+test("recreating a deleted role does not grant it to its former users", () => {
   const { auth } = withUsers();
   change(auth, { type: "role-delete", role: "app" });
   change(auth, { type: "role-add", role: "app" }, { type: "role-grant", role: "app", permission: APP });
   assert.equal(refusalOfRead(auth), "permission-denied");
 });
 
-test("a new password signs its user out", () => {
+test("a password change invalidates the user's existing principal", () => {
   const { auth } = withUsers();
   const root = { name: "root", since: auth.user("root")?.since ?? 0 };
   assert.equal(auth.refusalUnlessRoot(root), undefined);

@@ -46,7 +46,7 @@ export function restoreUsers(store: Store, rowsOf: (bucket: string) => Iterable<
   const settings = new Map([...rowsOf("auth")].map(([name, value]) => [decodeText(name), value]));
   const stored = settings.get(REVISION);
   const storedRevision = stored === undefined ? 1 : Number(viewOf(stored).getBigUint64(0));
-  requireCountable("revision of users", storedRevision);
+  requireCountable("user database revision", storedRevision);
   const revision = storedRevision + 1;
   const users = [...rowsOf("authUsers")].map(([, bytes]) => ({ ...decodeUser(bytes), since: revision }));
   const roles = [...rowsOf("authRoles")].map(([, bytes]) => decodeRole(bytes));

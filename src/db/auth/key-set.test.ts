@@ -9,7 +9,7 @@ const encode = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const rangeOf = (key: string, end?: string): KeyInterval =>
   keyInterval(encode(key), end === undefined ? undefined : encode(end));
 
-test("ranges that overlap or touch count as one, others don't", () => {
+test("KeySet merges overlapping and adjacent ranges, but not disjoint ones", () => {
   const keys = new KeySet([rangeOf("a", "c"), rangeOf("c", "e"), rangeOf("x"), rangeOf("m", "\0")]);
   const included = [rangeOf("a"), rangeOf("b", "d"), rangeOf("a", "e"), rangeOf("x"), rangeOf("n", "\0")];
   const missing = [rangeOf("e"), rangeOf("d", "f"), rangeOf("a", "\0"), rangeOf("\0", "\0"), rangeOf("a\0", "ea")];
@@ -19,7 +19,7 @@ test("ranges that overlap or touch count as one, others don't", () => {
   );
 });
 
-test("a set includes a range exactly if it includes each key in it", () => {
+test("KeySet includes a range exactly if it includes each key in the range", () => {
   const letters = ["a", "b", "c"];
   const universe = letters.flatMap((one) => [one, `${one}\0`, ...letters.map((two) => one + two)]);
   const key = fc.constantFrom(...universe);
@@ -36,7 +36,7 @@ test("a set includes a range exactly if it includes each key in it", () => {
   );
 });
 
-test("whether a set includes many keys is decided by looking at one key for each of its ranges", () => {
+test("KeySet.includesAll looks up only one key per range", () => {
   const letters = ["a", "b", "c", "d", "e"];
   const some = fc.subarray(letters.flatMap((one) => letters.map((two) => one + two)));
   const range = fc.tuple(fc.constantFrom(...letters), fc.constantFrom(...letters, "f"));
@@ -57,7 +57,7 @@ test("whether a set includes many keys is decided by looking at one key for each
   );
 });
 
-test("each of many ranges is found, and nothing between them", () => {
+test("a KeySet of 10,000 keys includes each key and nothing between them", () => {
   const keys = new KeySet(Array.from({ length: 10_000 }, (_, at) => rangeOf(`${10_000 + at}`)));
   for (let at = 0; at < 10_000; at++) {
     assert.equal(keys.includes(rangeOf(`${10_000 + at}`)), true);

@@ -23,7 +23,7 @@ import { type ClusterHealth, replacementObstacle } from "./repair.ts";
 export const JOIN_VERSION = 4;
 
 const SURPLUS_REASON =
-  "this member was removed, and --cluster-size other voters answer. It joins when one of them is gone; if it isn't needed, stop it";
+  "this member was removed, and --cluster-size other voters are running. It rejoins if one of them fails; if it isn't needed, stop it";
 
 export interface JoinRequest extends Peer {
   /**
@@ -106,8 +106,8 @@ export function addressRefusal(
   if (answering.length > 0 && answering.every((id) => id === processId)) return undefined;
   const reason =
     answering.length === 0
-      ? `it cannot call ${peerUrls.join(",")}; correct --initial-advertise-peer-urls, or use keelson member add and --initial-cluster-state=existing`
-      : `another process answers at ${peerUrls.join(",")}; if these settings were copied, give this member its own --initial-advertise-peer-urls`;
+      ? `it cannot connect to ${peerUrls.join(",")}; correct --initial-advertise-peer-urls, or use keelson member add and --initial-cluster-state=existing`
+      : `another process responds at ${peerUrls.join(",")}; if these settings were copied, give this member its own --initial-advertise-peer-urls`;
   return { type: "refused", reason };
 }
 
@@ -117,7 +117,7 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   const isForOtherCluster = request.clusterId !== undefined && request.clusterId !== clusterId;
   if (isForOtherCluster) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
   if (request.epoch !== view.epoch)
-    return refuse("its cluster was forced or has moved, which this member doesn't know; upgrade it if this lasts");
+    return refuse("the cluster epoch has changed (--force-new-cluster or new addresses); upgrade this member if this persists");
   if (replica.role !== "leader") return refuse("it is no longer the leader");
   const { name, peerUrls, isLearner } = request;
   const members = replica.members();
@@ -125,7 +125,7 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   if (formerId !== undefined && members.some(({ id }) => id === formerId)) {
     if (isConnected(formerId))
       return refuse(`member ${hex(formerId)} is running, so this directory is a copy of its data; stop one of the two`);
-    const obstacle = health === undefined ? "it has not compared its members" : replacementObstacle(formerId, health);
+    const obstacle = health === undefined ? "it has not checked the members' health" : replacementObstacle(formerId, health);
     if (obstacle !== undefined) return refuse(obstacle);
     return { type: "commit", command: { type: "member-remove", id: formerId, by: "cluster" } };
   }

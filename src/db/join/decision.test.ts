@@ -24,7 +24,7 @@ function causeOf(...input: Parameters<typeof decide>): string {
   return decision.type === "wait" ? decision.cause : decision.type;
 }
 
-test("a cluster begins only when every seed is empty, and has seen the same ids", () => {
+test("a cluster is bootstrapped only when all initial members are empty and have seen the same IDs", () => {
   const firstMembers = [a, b, c].map(({ id, peerUrls }) => ({ id, peerUrls }));
   assert.deepEqual(decide([empty(2n), empty(4n)]), { type: "begin", clusterId: 7n, firstMembers, isLate: false });
   assert.equal(causeOf([empty(2n), undefined]), "silent");
@@ -36,7 +36,7 @@ test("a cluster begins only when every seed is empty, and has seen the same ids"
   assert.equal(causeOf([empty(2n), empty(4n)], { id: undefined }), "no-cluster");
 });
 
-test("a seed takes its place in a cluster that lists the id of its directory", () => {
+test("a late initial member starts in an existing cluster that already lists its ID", () => {
   assert.deepEqual(decide([cluster([a, b, c], { isLeader: false }), undefined]), {
     type: "begin",
     clusterId: 7n,
@@ -46,7 +46,7 @@ test("a seed takes its place in a cluster that lists the id of its directory", (
   assert.deepEqual(decide([cluster([a, b]), undefined]), { type: "catch-up", clusterId: 7n, members: [a, b] });
 });
 
-test("any other member asks the leader, and names the id that has its URL there", () => {
+test("an unlisted member sends the leader a join request that replaces the ID registered for its URL", () => {
   const request = { ...peer("a"), clusterId: 7n, isLearner: false, replaces: undefined };
   assert.deepEqual(decide([cluster([b, c]), empty(4n)]), { type: "join", leader: peer("b"), request });
   const lagging = cluster([member(8n, "a"), b, c], { isLeader: false });
@@ -57,7 +57,7 @@ test("any other member asks the leader, and names the id that has its URL there"
   });
 });
 
-test("a request names an id without a name only if that has a vote", () => {
+test("a join request replaces an unnamed member ID only if that ID is a voter", () => {
   const members = [{ ...member(9n, "a"), name: "" }, b];
   const replaced = (voters: readonly bigint[]) => {
     const decision = decide([cluster(members, { voters })]);
@@ -66,13 +66,13 @@ test("a request names an id without a name only if that has a vote", () => {
   assert.deepEqual([replaced([2n]), replaced([2n, 9n])], [undefined, 9n]);
 });
 
-test("a member of any cluster forbids a new one", () => {
+test("a response from a member of any existing cluster prevents bootstrapping", () => {
   assert.equal(causeOf([empty(2n), empty(4n), cluster([b], { isLeader: false })]), "no-leader");
   assert.equal(causeOf([cluster([b]), cluster([c], { clusterId: 4n })]), "two-clusters");
   assert.equal(causeOf([cluster([b], { servesJoin: false }), empty(4n)]), "leader-without-auto");
 });
 
-test("an explicit token must be that of some member or of the restore, unless the directory knows the cluster", () => {
+test("joining requires an explicit cluster token to match, unless the data directory has the cluster ID", () => {
   const [one, other] = [cluster([b, c], { tokens: ["t"] }), cluster([b, c], { tokens: ["u", "v"], isLeader: false })];
   assert.equal(causeOf([one, other]), "join");
   assert.equal(causeOf([one, other], { explicitToken: "v" }), "join");
@@ -81,7 +81,7 @@ test("an explicit token must be that of some member or of the restore, unless th
   assert.equal(causeOf([cluster([b, c])], { explicitToken: "w" }), "join");
 });
 
-test("data is given up only to the leader of its own epoch", () => {
+test("a member with data asks only the leader of its own cluster epoch to replace it", () => {
   const self = { id: undefined, former: { clusterId: 7n, memberId: 1n } };
   const forced = cluster([b], { epoch: 9n });
   assert.equal(causeOf([forced, undefined], self), "other-epoch");

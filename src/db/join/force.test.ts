@@ -14,7 +14,7 @@ function living(...reports: readonly Partial<IdentifiedReport>[]): number {
   return livingPeers({ clusterId: 7n, memberId: 1n, voters: [1n, 2n, 3n] }, answers).length;
 }
 
-test("forcing is refused beside a leader of the same cluster, or a majority without this member", () => {
+test("--force-new-cluster is rejected if the cluster has a leader, or a quorum without this member", () => {
   assert.equal(living({ memberId: 2n, hasLeader: true }), 1);
   assert.equal(living({ memberId: 2n, isLeader: true, epoch: 5n }), 1);
   assert.equal(living({ memberId: 2n }, { memberId: 3n }), 2);

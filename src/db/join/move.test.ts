@@ -30,12 +30,12 @@ function decide(self: MovedReport, ...reports: readonly (PeerReport | undefined)
   );
 }
 
-test("all voters compute the same epoch, whichever learners answer", () => {
+test("after all peer URLs change, every voter computes the same epoch, regardless of learners", () => {
   assert.equal(decide(moved(1n), moved(2n), moved(4n))?.epoch, 112n);
   assert.equal(decide(moved(4n), moved(8n), moved(1n), moved(2n), moved(2n))?.epoch, 112n);
 });
 
-test("a majority isn't enough, nor a voter of another epoch, nor one of two copies", () => {
+test("cluster relocation waits if a voter is missing, has another epoch, or runs as two copies", () => {
   assert.equal(decide(moved(1n), moved(2n), undefined), undefined);
   assert.equal(decide(moved(1n), moved(2n), moved(4n, { epoch: 5n })), undefined);
   assert.equal(
@@ -45,7 +45,7 @@ test("a majority isn't enough, nor a voter of another epoch, nor one of two copi
   assert.equal(decide(moved(1n, { voters: [] })), undefined);
 });
 
-test("the newest log names the voters, and an unmoved member with a newer one forbids the move", () => {
+test("cluster relocation takes the voters from the newest log, and is blocked by a newer unmoved member", () => {
   const alone = moved(1n, { voters: [1n], lastIndex: 3 });
   assert.equal(decide(alone)?.epoch, 16n);
   assert.equal(decide(alone, moved(2n)), undefined);
@@ -53,7 +53,7 @@ test("the newest log names the voters, and an unmoved member with a newer one fo
   assert.equal(decide(alone, member({ isLeader: true })), undefined);
 });
 
-test("a late voter follows the epoch that has counted its directory, and no other", () => {
+test("a late voter adopts a relocated cluster's epoch only if the relocation included its data directory", () => {
   const relocation = [moved(1n).mover, moved(2n).mover];
   assert.equal(decide(moved(1n), member({ epoch: 5n, relocation }))?.epoch, 5n);
   assert.equal(
@@ -62,7 +62,7 @@ test("a late voter follows the epoch that has counted its directory, and no othe
   );
 });
 
-test("only a newer membership of its own epoch shows that the URL was updated", () => {
+test("a moved member resumes only if a newer membership of its own epoch lists its new URL", () => {
   const members = [{ id: 1n, name: "a", peerUrls: ["http://new1"], clientUrls: [], isLearner: false }];
   const resumed = { type: "resume", epoch: undefined, relocation: undefined };
   assert.deepEqual(decide(moved(1n), member({ members, appliedIndex: 10 })), resumed);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Newcomer } from "./newcomer.ts";
 
-test("a newcomer doesn't follow a cluster that has left the address of its seed, because it may be a copy", () => {
+test("a joining member ignores a cluster that moved away from an initial member's URL, as it may be a copy", () => {
   const seed = { name: "a", peerUrls: ["http://a:2380"] };
   const moved = { name: "a", peerUrls: ["http://copy:2380"] };
   const newcomer = new Newcomer({ id: 2n, name: "b", peerUrls: ["http://b:2380"], seeds: [seed] }, 0);
@@ -12,7 +12,7 @@ test("a newcomer doesn't follow a cluster that has left the address of its seed,
   assert.deepEqual(newcomer.peers, [seed, moved]);
 });
 
-test("a newcomer ignores an announcement for another name, or from a cluster with another token", () => {
+test("a joining member ignores an announcement for another name, or with another cluster token", () => {
   const newcomer = new Newcomer({ id: 2n, name: "b", peerUrls: ["http://b:2380"], seeds: [], token: "ours" }, 0);
   const peer = { name: "d", peerUrls: ["http://d:2380"] };
   newcomer.announced({ ...peer, to: "c", tokens: ["ours"] });

@@ -19,12 +19,12 @@ const health = (more: Partial<ClusterHealth>): ClusterHealth => ({
 const repair = (more: Partial<ClusterHealth>, policy: Partial<RepairPolicy> = {}) =>
   nextRepair(health(more), { isAuto: true, clusterSize: undefined, dead: [], ...policy });
 
-test("a member gives up its data only to a sound majority that agrees, and one at a time", () => {
+test("a member is replaced only if a healthy quorum has matching data and no other member is catching up", () => {
   assert.equal(replacementObstacle(3n, health({ connected: [1n, 2n], agreeing: [1n, 2n] })), undefined);
   for (const more of [{ connected: [1n, 3n] }, { rolledBack: [2n] }, { alarms: corrupt(2n) }])
-    assert.match(replacementObstacle(3n, health(more)) ?? "", /no majority; start those/);
+    assert.match(replacementObstacle(3n, health(more)) ?? "", /do not form a quorum; start those/);
   assert.match(replacementObstacle(3n, health({ agreeing: [1n, 3n] })) ?? "", /known to have equal data/);
-  assert.match(replacementObstacle(3n, health({ alarms: corrupt(1n) })) ?? "", /its own data is in doubt/);
+  assert.match(replacementObstacle(3n, health({ alarms: corrupt(1n) })) ?? "", /its own data may be corrupt/);
   assert.match(
     replacementObstacle(3n, health({ joining: [4n], connected: [...ALL, 4n] })) ?? "",
     /4 is still catching up/,
@@ -45,7 +45,7 @@ test("a rolled-back member stops voting at once, and a corrupt one only if it ca
   assert.equal(repair({ rolledBack: [3n], alarms: corrupt(9n) }, { isAuto: false }), undefined);
 });
 
-test("an alarm ends with its member; one for no member ends only with such an alarm, and if all agree", () => {
+test("a removed member's CORRUPT alarm is cleared, along with one for member 0 if all hashes match", () => {
   assert.deepEqual(repair({ alarms: corrupt(9n) }), { type: "disarm", alarm: corrupt(9n)[0] });
   assert.deepEqual(repair({ alarms: corrupt(0n, 9n) }), { type: "disarm", alarm: corrupt(0n)[0] });
   assert.equal(repair({ alarms: corrupt(0n, 9n), agreeing: [1n, 2n] }), undefined);
@@ -53,7 +53,7 @@ test("an alarm ends with its member; one for no member ends only with such an al
   assert.equal(repair({ alarms: [{ memberId: 9n, type: "nospace" }] }), undefined);
 });
 
-test("a member that has forked is neither replaced nor removed, and an alarm that it has caused ends", () => {
+test("a diverged member is neither replaced nor removed, and the CORRUPT alarm that it caused is cleared", () => {
   const forked = { forked: [3n], agreeing: [1n, 2n] };
   for (const isAuto of [true, false])
     for (const id of [3n, 0n])
@@ -63,10 +63,10 @@ test("a member that has forked is neither replaced nor removed, and an alarm tha
       });
   assert.equal(repair({ ...forked, agreeing: [1n], alarms: corrupt(0n) }), undefined, "the others differ, too");
   assert.equal(repair({ forked: [4n], voters: [...ALL, 4n] }, { clusterSize: 3, dead: [4n] }), undefined);
-  assert.match(replacementObstacle(2n, health({ forked: [3n] })) ?? "", /no majority; start those/);
+  assert.match(replacementObstacle(2n, health({ forked: [3n] })) ?? "", /do not form a quorum; start those/);
 });
 
-test("a dead voter is removed only with --cluster-size, and once that many others vote and answer", () => {
+test("a dead voter is removed only if --cluster-size is set and that many other voters are healthy", () => {
   const [four, policy] = [{ voters: [...ALL, 4n] }, { isAuto: false, clusterSize: 3, dead: [4n] }];
   assert.deepEqual(repair(four, policy), { type: "remove", id: 4n });
   assert.equal(repair(four, { dead: [4n] }), undefined);
@@ -75,7 +75,7 @@ test("a dead voter is removed only with --cluster-size, and once that many other
   assert.equal(repair({ voters: [1n, 2n, 4n], joining: [3n] }, policy), undefined);
 });
 
-test("a cluster has its size while a voter restarts or catches up, but not while one is dead or unsound", () => {
+test("restarting and joining voters count towards --cluster-size, but dead, diverged or corrupt ones don't", () => {
   const isFull = (more: Partial<ClusterHealth>, dead: bigint[] = []) =>
     isAtSize(health(more), { clusterSize: 3, dead });
   assert.deepEqual([isFull({ connected: [1n, 2n] }), isFull({ voters: [1n, 2n], joining: [3n] })], [true, true]);

@@ -14,7 +14,7 @@ function yields(more: Partial<IdentifiedReport>, self: Partial<Claimed> = {}, is
   return findRival(claimed, [{ peer: peer("b"), isSeed, report }]) !== undefined;
 }
 
-test("a member yields only to another cluster or epoch that lists it, has a leader, and isn't smaller", () => {
+test("findRival reports only another cluster or epoch that lists this member, has a leader and isn't smaller", () => {
   assert.equal(yields({}), true);
   assert.equal(yields({ clusterId: 5n, epoch: 9n, isLeader: false, hasLeader: true }), true);
   assert.equal(yields({ clusterId: 5n }), false);
@@ -24,14 +24,14 @@ test("a member yields only to another cluster or epoch that lists it, has a lead
   assert.equal(yields({ runningVoters: 2 }, { runningVoters: 3 }), false);
 });
 
-test("of two clusters of one size, exactly one yields", () => {
+test("findRival breaks the tie between two competing clusters of equal size", () => {
   const mutual = { members: [peer("a"), peer("b")], runningVoters: 2 };
   assert.equal(yields({ clusterId: 7n }, { ...mutual, clusterId: 5n }), false);
   assert.equal(yields({ clusterId: 5n }, { ...mutual, clusterId: 7n }), true);
   assert.equal(yields({}, { runningVoters: 2 }), true);
 });
 
-test("of two forced members that are each other's seeds, exactly one yields", () => {
+test("findRival breaks the tie between two initial members that both used --force-new-cluster", () => {
   const forced = (epoch: bigint) => ({ clusterId: 0n, epoch, members: [listed("b")], runningVoters: 1 });
   assert.equal(yields(forced(1n), { clusterId: 0n, epoch: 2n }, true), true);
   assert.equal(yields(forced(2n), { clusterId: 0n, epoch: 1n }, true), false);

@@ -11,7 +11,7 @@ const AUTO = {
 } as const;
 const SOUND = { removed: false, peerUrls: [A] };
 
-test("a removal outranks --force-new-cluster, which outranks a doubt about the data", () => {
+test("at startup, a removal overrides --force-new-cluster, which overrides a corrupt or diverged flag", () => {
   const unfit = { ...SOUND, unfit: "corrupt" } as const;
   const forcing = { ...AUTO, forceNewCluster: true };
   assert.equal(standingOf({ ...unfit, removed: true }, forcing), "removed");
@@ -21,10 +21,10 @@ test("a removal outranks --force-new-cluster, which outranks a doubt about the d
   for (const initialClusterState of ["auto", "existing"] as const)
     assert.equal(standingOf({ ...unfit, forked: true }, { ...AUTO, initialClusterState }), "forked");
   assert.equal(standingOf({ ...SOUND, forked: true }, forcing), "forcing");
-  assert.equal(standingOf({ ...SOUND, forcing: true }, AUTO), "forcing", "a forcing that has begun needs no flag");
+  assert.equal(standingOf({ ...SOUND, forcing: true }, AUTO), "forcing", "an interrupted --force-new-cluster resumes without the flag");
 });
 
-test("a directory has moved only if neither its last start nor its log has one of its URLs", () => {
+test("a member counts as moved only if its peer URLs match neither its last startup nor its log", () => {
   const standing = (last: string[] | undefined, ownUrls: string[]) =>
     standingWithData({ ...SOUND, peerUrls: last }, AUTO, { ownUrls, beganAndIsAlone: false });
   assert.equal(standing([B], [B]), "moved");
@@ -33,7 +33,7 @@ test("a directory has moved only if neither its last start nor its log has one o
   assert.equal(standing(undefined, [B]), "restart", "an earlier release has recorded no URLs");
 });
 
-test("a member that was alone grows only once", () => {
+test("a single-member cluster enters the 'growing' startup state only once", () => {
   const standing = (marks: object) =>
     standingWithData({ ...SOUND, ...marks }, { ...AUTO, growsFromOne: true }, { ownUrls: [], beganAndIsAlone: true });
   assert.deepEqual([standing({}), standing({ isRelocating: true })], ["growing", "restart"]);

@@ -28,11 +28,11 @@ function addressees({ applied = [3n, 4n, 5n], clusterVersion = 4 }): readonly st
   return urls.sort();
 }
 
-test("a member announces itself to silent members and seeds, one request at a time", () => {
+test("a member announces itself to unresponsive peers and initial members, one request per peer at a time", () => {
   assert.deepEqual(addressees({}), ["http://m1", "http://m2", "http://m5"]);
 });
 
-test("announcements wait for the cluster version, but not for a store that is still empty", () => {
+test("member announcements require cluster version 4, unless the store is still empty", () => {
   assert.deepEqual(addressees({ clusterVersion: 3 }), []);
   assert.deepEqual(addressees({ clusterVersion: 1, applied: [] }), ["http://m1", "http://m2", "http://m5"]);
 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { LateError } from "../api/index.ts";
 import { clusterRefusalError, noLeader, stopped, timedOut } from "./errors.ts";
 
-test("a timeout and a stop leave a write indeterminate, but a refusal with the same code doesn't", () => {
+test("timeout and shutdown errors mark a write as indeterminate, but UNAVAILABLE rejections do not", () => {
   const errors = [timedOut(), timedOut("leader-failure"), stopped(), noLeader(), clusterRefusalError("removed")];
   assert.deepEqual(new Set(errors.map(({ code }) => code)), new Set(["unavailable"]));
   assert.deepEqual(

@@ -22,7 +22,7 @@ function scene() {
   return { follower, heartbeat, apply };
 }
 
-test("a gap that stays open for two election timeouts is not a catch-up, but a new leader may fill it", () => {
+test("a follower with a log gap for two election timeouts is 'not-replicating' until the term changes", () => {
   const { follower, heartbeat } = scene();
   for (let now = 0; now < 2000; now += 100) assert.equal(heartbeat(now, 100), "catching-up");
   assert.equal(heartbeat(2000, 100), "not-replicating");
@@ -30,7 +30,7 @@ test("a gap that stays open for two election timeouts is not a catch-up, but a n
   assert.equal(heartbeat(2100, 101), "catching-up");
 });
 
-test("heartbeats that queued up during a pause don't count as an unfilled gap", () => {
+test("heartbeats that queued up during a pause do not mark a follower as 'not-replicating'", () => {
   const { heartbeat } = scene();
   heartbeat(0, 100);
   for (let queued = 0; queued < 100; queued++) assert.equal(heartbeat(10_000, 100), "catching-up");
@@ -45,7 +45,7 @@ test("under continuous writes, a catch-up ends with the first round that takes l
   assert.equal(heartbeat(5500, 1500, 1550), undefined);
 });
 
-test("a follower that waits for large entries on a slow link keeps its clients", () => {
+test("a follower that waits for large entries on a slow link does not report an outage", () => {
   const { heartbeat } = scene();
   assert.equal(heartbeat(0, 80), undefined);
   for (let now = 100; now < 10_000; now += 100) assert.equal(heartbeat(now, 80, 90), undefined);

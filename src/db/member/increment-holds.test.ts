@@ -31,7 +31,7 @@ function stage({ isPermitted = true } = {}) {
   return { time, holds, swap, conflict, wait };
 }
 
-test("the second conflict holds a key's increments until a swap succeeds or the member stops", async () => {
+test("a second compare-and-swap conflict delays a key's increments until a swap succeeds or the member stops", async () => {
   for (const stops of [false, true]) {
     const { holds, swap, conflict, wait } = stage();
     conflict();
@@ -47,13 +47,13 @@ test("the second conflict holds a key's increments until a swap succeeds or the 
   }
 });
 
-test("a retried comparison of the value holds increments, even beside a constant condition", () => {
+test("a retried value comparison delays increments, even when interleaved with a constant condition", () => {
   const { conflict, wait } = stage();
   for (const operand of ["0", "100", "2"]) conflict(operand);
   assert.notEqual(wait(), undefined);
 });
 
-test("constant conflicts hold a key for a quarter of the time", () => {
+test("continuous compare-and-swap conflicts delay a key's increments for a quarter of the time", () => {
   const { time, conflict, wait } = stage();
   let heldMs = 0;
   for (; time.nowMs < 20_000; time.nowMs += 100) {
@@ -72,7 +72,7 @@ const HARMLESS = [
   { name: "values that the counter never had", isPermitted: true, operands: ["100", "-1", "done"], gapMs: 0 },
 ];
 for (const { name, isPermitted, operands, gapMs } of HARMLESS) {
-  test(`${name} don't hold increments`, () => {
+  test(`${name} don't delay a counter's increments`, () => {
     const { time, conflict, wait } = stage({ isPermitted });
     for (const operand of operands) {
       time.nowMs += gapMs;

@@ -14,7 +14,7 @@ function recovered(uncommitted: MemberCommand = { type: "compact", revision: 1 }
   return { commitIndex: 9, appliedIndex: 5, lastIndex: 11, entryAt };
 }
 
-test("a replay ends at the commit index that was recovered, whatever is committed later", async () => {
+test("log replay finishes at the recovered commit index, regardless of later commits", async () => {
   const replica = recovered();
   const replay = new LogReplay(replica, { ...running, timeoutMs: Number.POSITIVE_INFINITY });
   Object.assign(replica, { commitIndex: 20, appliedIndex: 8 });
@@ -24,13 +24,13 @@ test("a replay ends at the commit index that was recovered, whatever is committe
   assert.equal(replay.isDone, true);
 });
 
-test("a replay that takes too long releases its waiters, and is still not done", async () => {
+test("a log replay timeout releases the waiters without marking the replay as done", async () => {
   const replay = new LogReplay(recovered(), { ...running, timeoutMs: 0 });
   await replay.awaited;
   assert.equal(replay.isDone, false);
 });
 
-test("a change of users whose outcome is unknown is awaited until it is applied, or removed from the log", () => {
+test("log replay waits until an uncommitted auth change is applied or truncated", () => {
   for (const outcome of [{ appliedIndex: 11 }, { lastIndex: 10 }]) {
     const replica = recovered({ type: "auth", change: { type: "user-delete", user: "ann" } });
     const replay = new LogReplay(replica, { ...running, timeoutMs: 0 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Note } from "./note.ts";
 
-test("a note with a changed digit is ignored, with a warning", (t) => {
+test("a local state file (Note) with a checksum mismatch is ignored with a warning", (t) => {
   let kept = "";
   const files = {
     read: () => kept,

@@ -25,7 +25,7 @@ export class Note<Value> {
       const text = this.files.read(this.name);
       return text === undefined ? undefined : parseNote(text);
     } catch (error) {
-      this.log.warn({ file: this.name, error: messageOf(error) }, "cannot read a note of the last run; ignoring it");
+      this.log.warn({ file: this.name, error: messageOf(error) }, "cannot read a state file from the previous run; ignoring it");
       return undefined;
     }
   }
@@ -38,7 +38,7 @@ export class Note<Value> {
       },
       (error: unknown) => {
         if (!this.hasFailed)
-          this.log.warn({ file: this.name, error: messageOf(error) }, "cannot write a note for the next start");
+          this.log.warn({ file: this.name, error: messageOf(error) }, "cannot write a state file for the next startup");
         this.hasFailed = true;
       },
     );
@@ -54,7 +54,7 @@ export function noteText(value: unknown): string {
 export function parseNote<Value>(text: string): Value {
   // The text is "<checksum> <JSON>" and a newline. Rebuilding it from the JSON verifies the checksum.
   const json = text.slice(text.indexOf(" ") + 1, -1);
-  if (text !== lineOf(json)) throw new Error("its checksum is wrong");
+  if (text !== lineOf(json)) throw new Error("checksum mismatch");
   return JSON.parse(json);
 }
 

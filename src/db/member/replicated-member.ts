@@ -374,8 +374,8 @@ export class ReplicatedMember implements Member {
   /** Settles the requests that completed in one turn of ReplicaLoop, and notifies the listeners of changes. */
   deliver(effects: Effects): void {
     const { appliedIndex } = this.replica;
-    assert(appliedIndex >= this.deliveredIndex, "clients never see the store go back");
-    assert(effects.reads.length === 0 || this.watchable.store.phase !== "replaced", "a read has a store to read");
+    assert(appliedIndex >= this.deliveredIndex, "the applied index that clients see never decreases");
+    assert(effects.reads.length === 0 || this.watchable.store.phase !== "replaced", "no read completes while the store is being replaced");
     this.deliveredIndex = appliedIndex;
     for (const outcome of effects.outcomes) this.settle(outcome);
     for (const { id } of effects.reads) this.reads.resolve(id, undefined);
@@ -500,7 +500,7 @@ export class ReplicatedMember implements Member {
   }
 
   private waitIn<Value>(waiters: Waiters<Value>, id: number, now: number): Promise<Value> {
-    assert(!this.stopped, "a stopped member lets no request wait");
+    assert(!this.stopped, "a stopped member accepts no new waiters");
     this.sweep ??= this.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     return waiters.wait(id, now);
   }

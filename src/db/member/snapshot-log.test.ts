@@ -11,7 +11,7 @@ function logged() {
   };
 }
 
-test("each transfer is logged, except for rapid retries that are aborted", () => {
+test("each snapshot transfer is logged, except for rapid retries that are aborted", () => {
   const { lines, observer } = logged();
   for (const outcome of ["success", "failure", "failure", "failure", "success", "success"] as const) {
     observer.transferBegan?.({ direction: "send", peer: "a" });
@@ -21,7 +21,7 @@ test("each transfer is logged, except for rapid retries that are aborted", () =>
   assert.equal(verbs, "started finished started aborted started aborted finished started finished");
 });
 
-test("the warning about an overrun names the setting to change", () => {
+test("the warning that a follower needs another snapshot names the setting to change", () => {
   const { lines, observer } = logged();
   observer.catchUpOverrun?.("a", { kind: "size", bytes: 1000 });
   assert.match(lines.join(), /another snapshot.*raise --max-log-bytes/);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberInMemory } from "../../../test/support/memory-host.ts";
 
-test("the views of a member offer no way around the log", async () => {
+test("a member's read-only interfaces expose no method that bypasses the Raft log", async () => {
   await using hosted = await memberInMemory();
   const { watchable, replica, auth } = hosted.member;
   const writers = [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Waiters } from "./waiters.ts";
 
-test("a wait ends with its value, with an error, or when its time has run out", async () => {
+test("Waiters settles a request with a value, an error or a timeout", async () => {
   const waiters = new Waiters<string>(100);
   const waits = [waiters.wait(1, 0), waiters.wait(2, 10), waiters.wait(3, 20)];
   const ends = Promise.allSettled(waits);

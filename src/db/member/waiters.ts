@@ -23,7 +23,7 @@ export class Waiters<Value> {
   }
 
   wait(id: number, now: number): Promise<Value> {
-    assert(!this.waiting.has(id), "a request waits once: its first promise would never settle");
+    assert(!this.waiting.has(id), "a request id has at most one waiter");
     return new Promise((resolve, reject) => {
       this.waiting.set(id, { id, startedAt: now, resolve, reject });
     });

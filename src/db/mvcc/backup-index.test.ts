@@ -11,7 +11,7 @@ import { Store } from "./store.ts";
 
 const KEYS = ["\0", "a", "a\0", "aa", "a\xff", "b", "\xff"];
 
-test("the index finds the keys of every revision from the last compaction to the backup", () => {
+test("indexBackup finds the keys at every revision from the last compaction to the backup", () => {
   for (let seed = 0; seed < 10; seed++) {
     const random = new Prng(seed);
     const store = new Store(new MemoryEngine());

@@ -18,7 +18,7 @@ function fileOf(store: Store): Buffer {
   store.commit(1);
   const { totalBytes, chunks } = store.backup();
   const file = Buffer.concat([...chunks]);
-  assert.equal(file.length, totalBytes, "the length was known before");
+  assert.equal(file.length, totalBytes, "the announced length is exact");
   return file;
 }
 
@@ -32,7 +32,7 @@ function put(store: Store, key: string, value: Uint8Array): void {
   store.apply({ type: "put", request: { key: bytesOf(key), value } });
 }
 
-test("a store comes back from its backup: keys, revisions, leases and what was compacted", () => {
+test("restoring a backup preserves keys, revisions, leases and the compaction revision", () => {
   const store = new Store(new MemoryEngine());
   store.apply({ type: "lease-grant", id: 77n, ttlSeconds: 60 });
   for (let count = 0; count < 5000; count++) put(store, `key${count % 700}`, new Uint8Array(count % 300));
@@ -47,7 +47,7 @@ test("a store comes back from its backup: keys, revisions, leases and what was c
   assert.deepEqual(copy.leaseKeys(77n), store.leaseKeys(77n));
 });
 
-test("the writer keeps no row of a page that it has written", () => {
+test("the bbolt writer keeps no reference to the rows of a page that it has written", () => {
   const [rows, value] = [1000, new Uint8Array(500)];
   const pages = boltPages({ buckets: 1, rows, sizeBytes: rows * (value.length + 17) });
   const write = (afterPage: (keys: readonly Uint8Array[]) => void): Buffer => {
@@ -72,7 +72,7 @@ test("the writer keeps no row of a page that it has written", () => {
   assert.ok(erased.equals(write(() => undefined)));
 });
 
-test("key leases come back with their deadlines, and other readers find ordinary leases", () => {
+test("a backup preserves key TTL deadlines, and stores the keys' leases as ordinary leases for etcd", () => {
   const store = new Store(new MemoryEngine());
   for (let lease = 1n; lease <= 3000n; lease++) {
     const request = { key: bytesOf(`${lease}`), value: bytesOf(""), lease: -lease, ttlSeconds: 9e9 };
@@ -84,11 +84,11 @@ test("key leases come back with their deadlines, and other readers find ordinary
   assert.equal(rows.filter(([, record]) => decodeLease(record).deadlineMs === undefined).length, 3000);
 });
 
-test("an empty store has a backup", () => {
+test("an empty store can be backed up and restored", () => {
   assert.equal(restored(fileOf(new Store(new MemoryEngine()))).revision, 1);
 });
 
-test("the pages that are counted before are enough for rows of every size", () => {
+test("a backup's precomputed page count is sufficient for rows of every size", () => {
   for (let size = 0; size < 70_000; size = size * 2 + 1) {
     const engine = new MemoryEngine();
     const rows = Math.ceil(200_000 / (size + 50));
@@ -101,7 +101,7 @@ test("the pages that are counted before are enough for rows of every size", () =
   }
 });
 
-test("long names come back, though their branches take more than a page", () => {
+test("a backup preserves long user names whose branch nodes exceed one page", () => {
   for (const length of [250, 2100, 5000]) {
     const names = Array.from({ length: Math.ceil(700_000 / length) }, (_, at) => String(at).padStart(length, "0"));
     const store = new Store(new MemoryEngine());
@@ -115,7 +115,7 @@ test("long names come back, though their branches take more than a page", () => 
   }
 });
 
-test("a file that is none, or cut off, is refused", () => {
+test("restoring an empty, invalid or truncated backup throws BoltError", () => {
   const store = new Store(new MemoryEngine());
   for (let count = 0; count < 300; count++) put(store, `key${count}`, new Uint8Array(1000));
   const file = fileOf(store);
@@ -123,7 +123,7 @@ test("a file that is none, or cut off, is refused", () => {
     assert.throws(() => restored(broken), BoltError);
 });
 
-test("every counter of a row is exact up to the limit, and refused above it", () => {
+test("a restore keeps revisions and versions exact up to the limit, and rejects larger ones", () => {
   const limit = RESTORED_REVISION_MAX;
   const highest = { main: limit, sub: 0, createRevision: limit, modRevision: limit, version: limit };
   const fileWith = (numbers: typeof highest): Buffer => {

@@ -13,7 +13,7 @@ const put = (store: Store, key: string): void =>
 const deleteKey = (store: Store, key: string): void =>
   void store.apply({ type: "delete-range", request: { key: bytesOf(key) } });
 
-test("a store that is opened, or sent to a follower, in the middle of a compaction holds no deleted key", () => {
+test("reopening a store in the middle of a compaction does not resurrect a deleted key", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (const key of ["a", "a", "a", "b"]) put(store, key);
@@ -27,7 +27,7 @@ test("a store that is opened, or sent to a follower, in the middle of a compacti
   }
 });
 
-test("whether a transaction visits too many keys does not depend on how far compaction has come", () => {
+test("a transaction's limit on visited keys does not depend on compaction progress", () => {
   const request: TxnRequest = {
     compare: [],
     success: [
@@ -64,7 +64,7 @@ test("a store that is opened in the middle of a compaction finishes it", () => {
   assert.equal(new Store(engine).compaction, "done");
 });
 
-test("a deletion that is all that a compaction left of its key is removed by the next one, also after a restart", () => {
+test("a tombstone left by one compaction is removed by the next, even after a restart", () => {
   const sizes = [false, true].map((restarts) => {
     const engine = new MemoryEngine();
     let store = new Store(engine);
@@ -116,7 +116,7 @@ for (const hasReaders of [false, true]) {
   });
 }
 
-test("a scan records only its starting revision as finished, so a restart resumes the later compaction", () => {
+test("a compaction scan marks only its own revision as finished, so a restart resumes a later compaction", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (const key of ["a", "b", "c"]) put(store, key);
@@ -145,7 +145,7 @@ function randomCommand(prng: Prng, { revision }: Store): Command {
   return { type: "txn", request: { compare: [], success, failure: [] } };
 }
 
-test("a hash taken during a scan equals that of a store that finishes every compaction immediately", () => {
+test("a hash taken during a compaction scan equals the hash of a fully compacted store", () => {
   for (let seed = 0; seed < 30; seed++) {
     const prng = new Prng(seed);
     const engine = new MemoryEngine();

@@ -8,7 +8,7 @@ import { Store } from "./store.ts";
 const KEYS = 10_000;
 const ROWS_A_STEP_MAX = 1500;
 
-test("HashKV takes its time in steps, whatever is written and compacted in between", () => {
+test("HashKV runs in steps, and is unaffected by concurrent writes and compaction", () => {
   const store = new Store(new MemoryEngine());
   const put = (key: string): void =>
     void store.apply({ type: "put", request: { key: bytesOf(key), value: new Uint8Array(9) } });
@@ -29,7 +29,7 @@ test("HashKV takes its time in steps, whatever is written and compacted in betwe
   assert.deepEqual(finish(store.hashKv(6000)), { refused: "compacted" });
 });
 
-test("HashKV of deleted keys does not depend on how far compaction has come", () => {
+test("HashKV of deleted keys does not depend on compaction progress", () => {
   const store = new Store(new MemoryEngine());
   for (const key of ["a", "b", "a"]) store.apply({ type: "put", request: { key: bytesOf(key), value: bytesOf("x") } });
   store.apply({ type: "delete-range", request: { key: bytesOf("b") } });

@@ -28,7 +28,7 @@ function contentOf(index: KeyIndex, revisions: readonly number[]): object {
 }
 
 for (const [order, keyAt] of Object.entries(ORDERS)) {
-  test(`an index loaded from keys in ${order} order equals the one that wrote them, also after more changes`, () => {
+  test(`a key index loaded in ${order} order matches the original, including after further changes`, () => {
     const written = new KeyIndex();
     const loader = new IndexLoader();
     const last = 2 * KEYS;

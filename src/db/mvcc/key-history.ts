@@ -99,7 +99,7 @@ export class KeyHistory {
 
   /** Adds the oldest remaining put of a key; those before it may have been compacted. */
   restore(revision: Revision, record: PutNumbers): void {
-    assert(!this.isLive, "the beginning of a key is restored once");
+    assert(!this.isLive, "a key's oldest put is restored only once");
     this.add(revision, record);
   }
 

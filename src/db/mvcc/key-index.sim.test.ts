@@ -8,7 +8,7 @@ import { StepBudget } from "./step-budget.ts";
 const keyOf = (number: number): string => String(number).padStart(5, "0");
 
 for (const seed of [1, 2, 3]) {
-  test(`ranges and counts equal those of a plain set, while the tree grows and shrinks (seed ${seed})`, () => {
+  test(`KeyIndex ranges and counts match a reference model while the tree grows and shrinks (seed ${seed})`, () => {
     const random = new Prng(seed);
     const index = new KeyIndex();
     const counts = new RangeCounts(index);

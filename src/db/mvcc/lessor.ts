@@ -163,7 +163,7 @@ export class Lessor {
   }
 
   grant(lease: Lease): void {
-    assert(lease.id !== 0n && !this.leasesById.has(lease.id), "a lease is granted once, under an id of its own");
+    assert(lease.id !== 0n && !this.leasesById.has(lease.id), "a lease is granted once, with a unique nonzero id");
     this.leasesById.set(lease.id, { lease, keys: sortedByText() });
     this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
   }

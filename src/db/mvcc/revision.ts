@@ -36,7 +36,7 @@ export function revisionKey({ main, sub }: Revision, change: "put" | "tombstone"
 }
 
 export function revisionOf(key: Uint8Array): Revision {
-  assert(key.length === REVISION_BYTES || isTombstone(key), "a key of the table of revisions is a revision");
+  assert(key.length === REVISION_BYTES || isTombstone(key), "a revision key has a valid length");
   return { main: readUint64(key, 0), sub: readUint64(key, 9) };
 }
 

@@ -5,7 +5,7 @@ import { StepBudget } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 
-test("a store names the phase of a long command, a large commit and its replacement", () => {
+test("Store.phase reports a long command, a large commit and replacement by a snapshot", () => {
   const store = new Store(new MemoryEngine());
   for (let at = 0; at < 100; at++)
     store.apply({ type: "put", request: { key: Uint8Array.of(1, at), value: Uint8Array.of(at) } });

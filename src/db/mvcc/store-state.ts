@@ -68,7 +68,7 @@ export type StoreNumber =
   | "consistent_index"
   | "clusterTimeMs";
 
-export const WRONG_CHECKSUM = "the checksum of its rows is wrong: they are not those that were written";
+export const WRONG_CHECKSUM = "the checksum of its rows is wrong: the data differs from what was written";
 
 /** The estimated memory of one revision of a key. */
 const REVISION_BYTES = 48;

@@ -413,7 +413,7 @@ export class Store {
 
   /** Returns every key that has a lease, with the lease's id, in key order. Later changes don't affect the result. */
   leasedKeys(): Iterable<readonly [KeyText, LeaseId]> {
-    assert(!this.isApplying, "a command is read as a whole");
+    assert(!this.isApplying, "leased keys are read only between commands");
     return this.state.lessor.attachments();
   }
 
@@ -465,7 +465,7 @@ export class Store {
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */
   history(bounds: { readonly from: number; readonly to: number }): Iterable<RevisionEvents> {
-    assert(bounds.from >= this.compactRevision, "history is read where it was not compacted");
+    assert(bounds.from >= this.compactRevision, "compacted history is never read");
     return eventsBetween(this.state, bounds);
   }
 
@@ -481,7 +481,7 @@ export class Store {
 
   /** Reads one chunk of the history, and returns the position of the next chunk with it. */
   scanHistory(chunk: Parameters<typeof scanHistory>[1]): HistoryChunk {
-    assert(isRetained(this.state, chunk.from.main), "history is read where it was not compacted");
+    assert(isRetained(this.state, chunk.from.main), "compacted history is never read");
     return scanHistory(this.state, chunk);
   }
 
@@ -539,7 +539,7 @@ export class Store {
 
   /** Commits everything so far to the engine, with the index up to which the log was applied. */
   commit(appliedIndex: number): void {
-    assert(!this.isApplying, "a command is committed as a whole");
+    assert(!this.isApplying, "the store is committed only between commands");
     assert(appliedIndex >= this._appliedIndex, "the applied index never decreases");
     this._appliedIndex = appliedIndex;
     writeNumber(this.state.buffer, "consistent_index", appliedIndex);
@@ -609,13 +609,13 @@ export class Store {
    * finished, or never if the store is replaced before that.
    */
   deferHash(): DeferredHash {
-    assert(!this.isApplying, "a command is hashed as a whole");
+    assert(!this.isApplying, "the store is hashed only between commands");
     return deferHash(this.state);
   }
 
   /** Finishes any compaction, and returns a hash of all replicated state. It is equal on members at the same index. */
   hash(): number {
-    assert(!this.isApplying, "a command is hashed as a whole");
+    assert(!this.isApplying, "the store is hashed only between commands");
     return hashState(this.state);
   }
 }

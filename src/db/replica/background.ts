@@ -61,7 +61,7 @@ export class Background {
 
   /** Reports that the disk operations of the work returned by `start` have completed. */
   done(): void {
-    assert(this.inFlight !== undefined, "only work that is in flight ends");
+    assert(this.inFlight !== undefined, "only background work that is in flight can complete");
     const { work, done: notifyCompactor } = this.inFlight;
     this.inFlight = undefined;
     work.done();

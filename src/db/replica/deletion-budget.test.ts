@@ -4,7 +4,7 @@ import { DeletionBudget } from "./deletion-budget.ts";
 
 const MIB = 1024 * 1024;
 
-test("deletions count against every measurement until their commit is flushed", () => {
+test("deletions count against the DeletionBudget until their commit is flushed", () => {
   const budget = new DeletionBudget();
   budget.renew(9 * MIB, 0);
   budget.spend(256);
@@ -18,7 +18,7 @@ test("deletions count against every measurement until their commit is flushed", 
   assert.equal(budget.remaining, 256);
 });
 
-test("a nearly full disk permits no deletions", () => {
+test("DeletionBudget permits no deletions on a nearly full disk", () => {
   const budget = new DeletionBudget();
   budget.renew(MIB, 0);
   assert.equal(budget.isExhausted, true);

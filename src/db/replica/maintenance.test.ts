@@ -49,7 +49,7 @@ test("a large commit completes while clients keep writing", () => {
   assert.ok(engine.largest <= ROWS_MAX, `${engine.largest} rows at once`);
 });
 
-test("the engine gets no large commit when many keys are deleted and compacted", () => {
+test("engine commits stay small when many keys are deleted and compacted", () => {
   const { engine, watchable, maintenance, put } = started();
   put(KEYS);
   while (maintenance.isDue) maintenance.work(0, 1);
@@ -61,7 +61,7 @@ test("the engine gets no large commit when many keys are deleted and compacted",
 });
 
 for (const isDiskStalled of [false, true]) {
-  test(`a long deletion with ample memory ${isDiskStalled ? "doesn't wait for a stalled disk" : "writes its rows ahead"}`, () => {
+  test(`a long deletion with ample memory ${isDiskStalled ? "doesn't wait for a stalled disk" : "commits in chunks"}`, () => {
     const engine = new MemoryEngine();
     const store = new Store(engine);
     const keys = 35_000;
@@ -92,7 +92,7 @@ for (const isDiskStalled of [false, true]) {
 
 for (const mode of ["in the background", "with a waiting caller", "under space pressure"]) {
   const isLimited = mode === "in the background";
-  test(`scans ${mode} ${isLimited ? "use a tenth of the time" : "run at full speed"}`, () => {
+  test(`compaction scans ${mode} ${isLimited ? "use a tenth of the time" : "run at full speed"}`, () => {
     const { watchable, maintenance, put } = started(mode === "under space pressure");
     put(3000);
     const [chunkMs, totalMs] = [10, 5000];
@@ -111,7 +111,7 @@ for (const mode of ["in the background", "with a waiting caller", "under space p
   });
 }
 
-test("an idle member commits the deletions of a scan that finishes after its last entry was committed", () => {
+test("an idle member commits the deletions of a compaction that finishes after the last commit", () => {
   const { watchable, maintenance, put } = started();
   for (const count of [10, 10]) put(count);
   watchable.apply({ type: "compact", revision: watchable.store.revision });
@@ -123,7 +123,7 @@ test("an idle member commits the deletions of a scan that finishes after its las
 });
 
 for (const putsPerTurn of [200, 4000]) {
-  test(`compaction keeps up with ${putsPerTurn} puts per turn`, () => {
+  test(`compaction keeps up with ${putsPerTurn} puts per event loop iteration`, () => {
     const { watchable, maintenance, put } = started();
     const { store } = watchable;
     for (let now = 0; store.operations.puts < 30_000; now += 10) {
@@ -138,7 +138,7 @@ for (const putsPerTurn of [200, 4000]) {
   });
 }
 
-test("a scan holds back entries only while it can run, and not during an offline replay", () => {
+test("a compaction scan delays applying entries only while it can run, and not during an offline replay", () => {
   const { watchable, maintenance, put } = started();
   put(2000);
   assert.equal(maintenance.holdsEntries(), false);

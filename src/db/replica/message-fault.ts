@@ -18,7 +18,7 @@ interface Receiver {
 /** Returns a one-line description of what is wrong with a message, or undefined if the message is acceptable. */
 export function peerMessageFault(message: PeerMessage, receiver: Receiver): string | undefined {
   if ("term" in message && message.term > receiver.term + TERMS_AHEAD_MAX)
-    return `term ${message.term} cannot be, this member is in term ${receiver.term}`;
+    return `term ${message.term} is too far ahead of this member's term ${receiver.term}`;
   return message.type === "AppendEntries" ? faultOfEntries(message, receiver) : undefined;
 }
 
@@ -30,7 +30,7 @@ function faultOfEntries({ entries }: AppendEntries, { appliedIndex }: Receiver):
   for (const entry of entries) {
     if (entry.type !== "command" || entry.index <= appliedIndex) continue;
     if (decodeProposal(entry.command) === undefined)
-      return `entry ${entry.index} is no command that this version knows`;
+      return `entry ${entry.index} is not a command that this version knows`;
   }
   return undefined;
 }

@@ -28,7 +28,7 @@ function readsOfBusyNode() {
   return { reads, asked, answer, served: () => outbox.take().reads.map(({ id }) => id) };
 }
 
-test("when Raft refuses the second of two batches, the first is asked for once, and the second later", () => {
+test("if Raft rejects the second of two ReadIndex batches, only the second batch is retried", () => {
   const { reads, asked, answer, served } = readsOfBusyNode();
   const first = reads.join(0);
   const second = reads.join(RETRY_MS);
@@ -44,7 +44,7 @@ test("when Raft refuses the second of two batches, the first is asked for once, 
   assert.deepEqual(served(), [first, second]);
 });
 
-test("late batches share one retried round, and no response confirms a newer batch", () => {
+test("timed-out read batches share one ReadIndex retry, whose response does not confirm a newer batch", () => {
   const asked: string[] = [];
   const outbox = new ReplicaOutbox();
   const node = { term: 1, readIndex: (context: string) => ({ accepted: asked.push(context) > 0 }) };

@@ -114,7 +114,7 @@ export class ReadyPipeline {
 
   /** Completes the append in flight, and adds the messages that were waiting for it to `released`. */
   appendDone(released: Message[]): void {
-    assert(this.work !== undefined, "only an append that is in flight ends");
+    assert(this.work !== undefined, "only an append that is in flight can complete");
     this.work.done();
     this.work = undefined;
     this.markPersisted(released);

@@ -4,7 +4,7 @@ import { StoreBacklog } from "./store-backlog.ts";
 
 const MIB = 1024 * 1024;
 
-test("appends stop waiting for a store whose commits are suspended, and wait again when they resume", () => {
+test("store backpressure on WAL appends is lifted while commits are suspended, and returns when they resume", () => {
   const backlog = new StoreBacklog({ freeBytes: () => 50 * MIB });
   assert.equal(backlog.holdsAppends(MIB, 1, 0), false);
   assert.equal(backlog.holdsAppends(10 * MIB, 1, 1000), true);

@@ -67,10 +67,10 @@ export function readFileHeader(
   { file, kind, identity }: { readonly file: string; readonly kind: FileKind; readonly identity: Identity },
 ): FileHeader {
   if (bytes.length < FILE_HEADER_BYTES)
-    throw new CorruptionError(file, `only ${bytes.length} bytes of its header are left`);
+    throw new CorruptionError(file, `its header is truncated to ${bytes.length} bytes`);
   const view = viewOf(bytes);
   const isOurs = view.getUint32(0, true) === MAGIC[kind] && view.getUint32(4, true) === MAGIC_TAIL;
-  if (!isOurs) throw new CorruptionError(file, `it does not begin as a ${kind} file does`);
+  if (!isOurs) throw new CorruptionError(file, `it has no valid ${kind} file header`);
   if (crc32c(bytes, { to: CRC_AT }) !== saltOf(bytes))
     throw new CorruptionError(file, "the checksum of its header is wrong");
   const version = view.getUint32(8, true);

@@ -49,7 +49,7 @@ export class LogPosition {
         // A local snapshot covers a prefix of the log.
         this.snapshots = [...this.snapshots, { index: item.index, term: item.term }].slice(-SNAPSHOTS_KEPT);
         return item.index > this.lastIndex
-          ? `a snapshot of index ${item.index} stands for more than the log, which ends with ${this.lastIndex}`
+          ? `a snapshot at index ${item.index} lies beyond the log, which ends with ${this.lastIndex}`
           : undefined;
       case "installed":
         // A snapshot from the leader replaces the whole log.
@@ -66,7 +66,7 @@ export class LogPosition {
   private applyEntry(index: LogIndex): string | undefined {
     const compacted = this.snapshots.at(-1)?.index ?? 0;
     if (index > this.lastIndex + 1) return `entry ${index} leaves a gap after entry ${this.lastIndex}`;
-    if (index <= compacted) return `entry ${index} replaces what the snapshot of index ${compacted} stands for`;
+    if (index <= compacted) return `entry ${index} overwrites an entry covered by the snapshot at index ${compacted}`;
     this.lastIndex = index;
     return undefined;
   }

@@ -131,7 +131,7 @@ function* readingSegments(
   for (const number of numbers) {
     const file = segmentName(number);
     const bytes = disk.read(file);
-    if (bytes === undefined) throw new CorruptionError(file, "it has just disappeared");
+    if (bytes === undefined) throw new CorruptionError(file, "the file disappeared during recovery");
     const segment = openSegment(bytes, { number, identity });
     const { firstSequence, chain } = segment.header;
     // The header repeats where the previous segment ended: the next sequence number, and the last checksum (`chain`).
@@ -147,7 +147,7 @@ function* readingSegments(
     end = readRecords(segment, (items) => {
       const [first] = items;
       if (startIndex === undefined && first?.type === "position") startIndex = first.lastIndex;
-      if (startIndex === undefined) return "a segment does not begin with a position";
+      if (startIndex === undefined) return "a segment does not begin with a log position record";
       return replay.apply(items);
     });
     // `startIndex` is set by now, because readRecords throws if the segment has no record.
@@ -182,7 +182,7 @@ function chooseSnapshot(
   // No snapshot is needed if the log is complete from index 1.
   if (replay.reaches(undefined)) return { snapshot: undefined, damagedSnapshots };
   if (failure !== undefined) throw failure;
-  throw new CorruptionError(segmentName(firstSegment - 1), "it is missing, and no snapshot stands for what it held");
+  throw new CorruptionError(segmentName(firstSegment - 1), "it is missing, and no snapshot covers its entries");
 }
 
 function readSnapshotAt(disk: DiskReader, place: SnapshotPlace, identity: Identity): Snapshot {

@@ -77,13 +77,13 @@ export function readSnapshot(
   const file = snapshotName(place);
   readFileHeader(bytes, { file, kind: "snapshot", identity });
   const head = decodeHead(bytes);
-  if (head === undefined) throw new CorruptionError(file, "the checksum of its head is wrong");
+  if (head === undefined) throw new CorruptionError(file, "the checksum of its metadata is wrong");
   const { index, term, stateBytes, membership, end, crc } = head;
   if (index !== place.index || term !== place.term)
-    throw new CorruptionError(file, "it holds another snapshot than its name says");
+    throw new CorruptionError(file, "the snapshot's index or term does not match the file name");
   const chunks = Math.ceil(stateBytes / CHUNK_BYTES);
   if (bytes.length !== end + stateBytes + chunks * CHUNK_HEADER_BYTES) {
-    throw new CorruptionError(file, `it is ${bytes.length} bytes long, which is not what its head says`);
+    throw new CorruptionError(file, `it is ${bytes.length} bytes long, which does not match its metadata`);
   }
   const state = readState(bytes, { file, from: end, stateBytes, crc });
   return { lastIncludedIndex: index, lastIncludedTerm: term, membership, state };

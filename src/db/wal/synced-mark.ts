@@ -62,7 +62,7 @@ export class SyncedMark {
     const salt = saltOf(bytes);
     const slots = [0, 1].map((number) => decodeSlot(bytes, slotAt(number), salt));
     const [best] = slots.filter((slot) => slot !== undefined).sort((a, b) => b.counter - a.counter);
-    if (best === undefined) throw new CorruptionError(MARK_FILE, "both copies of the mark are damaged");
+    if (best === undefined) throw new CorruptionError(MARK_FILE, "both copies of the last synced position are damaged");
     return new SyncedMark(salt, best);
   }
 

@@ -175,7 +175,7 @@ export class Wal {
     const previous = this.position.copy();
     for (const item of items) {
       const problem = this.position.apply(item);
-      assert(problem === undefined, `a batch fits the log: ${problem}`);
+      assert(problem === undefined, `a batch is consistent with the log: ${problem}`);
     }
     const position = this.position.copy();
     const snapshots = batches.flatMap(({ snapshot }) => (snapshot === undefined ? [] : snapshot));
@@ -233,7 +233,7 @@ export class Wal {
   /** Makes a snapshot of this log durable. The next append then records it, and the log before it may be deleted. */
   saveSnapshot(snapshot: Snapshot): Work {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
-    assert(index <= this.durable.lastIndex, "a snapshot stands for durable entries");
+    assert(index <= this.durable.lastIndex, "a snapshot covers only durable entries");
     const optional = { temporaryFile: temporaryNameOf(snapshotName({ index, term })), isSkipped: false };
     const operations = writeSnapshotFile(snapshot, { identity: this.identity, nonce: this.nonce });
     const work = this.backgroundWork(operations, () => {

@@ -5,7 +5,7 @@ import type { Clock } from "../../../base/index.ts";
 import { systemClock } from "../../adapters/index.ts";
 import { byPeriod, byRevisions, startAutoCompaction } from "./auto-compaction.ts";
 
-test("by revisions: the last ones are kept", () => {
+test("revision-based auto-compaction keeps the latest revisions", () => {
   const policy = byRevisions(100);
   assert.deepEqual([policy(5), policy(100), policy(101), policy(1000)], [0, 0, 1, 900]);
 });
@@ -32,13 +32,13 @@ function periodicStarts(): (wallMs: number) => (ms: number, revision: number) =>
   };
 }
 
-test("by period: the revision of a period ago", () => {
+test("periodic auto-compaction chooses the revision from one period ago", () => {
   const check = periodicStarts()(0);
   const named = [check(0, 10), check(500, 20), check(999, 30), check(1000, 40), check(1500, 40), check(2200, 40)];
   assert.deepEqual(named, [0, 0, 0, 10, 20, 30]);
 });
 
-test("by period: a member that never runs for a whole period compacts, but only after a write or an interval", () => {
+test("periodic auto-compaction works across short runs, but waits for a write or a check interval", () => {
   const start = periodicStarts();
   assert.equal(start(0)(0, 10), 0);
   assert.equal(start(600)(0, 20), 0);
@@ -48,14 +48,14 @@ test("by period: a member that never runs for a whole period compacts, but only 
   assert.deepEqual([fourth(0, 31), fourth(100, 31)], [0, 20]);
 });
 
-test("by period: a wall clock that was set back delays the compaction by at most a period", () => {
+test("setting the wall clock back delays periodic auto-compaction by at most one period", () => {
   const start = periodicStarts();
   start(1e9)(0, 10);
   const check = start(0);
   assert.deepEqual([check(999, 20), check(1000, 20)], [0, 10]);
 });
 
-test("the history is compacted while authentication is on", async (t) => {
+test("auto-compaction works while authentication is enabled", async (t) => {
   await using hosted = await memberInMemory();
   const { member } = hosted;
   for (const change of [
@@ -85,7 +85,7 @@ test("the history is compacted while authentication is on", async (t) => {
   assert.equal(member.watchable.store.compactRevision, 3);
 });
 
-test("a member that stops right after its first write compacts", async () => {
+test("auto-compaction runs even if the member stops right after its first write", async () => {
   await using hosted = await memberInMemory({ config: { autoCompaction: { mode: "revision", revisions: 1 } } });
   for (let run = 1; run <= 3; run++) {
     await hosted.member.execute({ type: "put", request: { key: Buffer.from("a"), value: Buffer.from("") } });

@@ -13,9 +13,9 @@ import type { EventLog, MemberObserver } from "../ports.ts";
 const BACKOFF_TIMEOUTS = { min: 10, max: 640 };
 
 const TEXTS: Readonly<Record<DiskFault, string>> = {
-  "log hangs": "the disk of the log hangs",
-  "log is slow": "the disk of the log is much slower than those of a majority",
-  "store hangs": "the disk of the store hangs",
+  "log hangs": "the WAL disk is not responding",
+  "log is slow": "the WAL disk is much slower than the disks of a majority of members",
+  "store hangs": "the store's disk is not responding",
 };
 
 interface DiskWatchParts {
@@ -89,7 +89,7 @@ export class DiskWatch implements MemberDisk {
     if (fault === undefined) {
       this.hasResigned = false;
       this.attempt = undefined;
-      log.info("the disk keeps up again");
+      log.info("disk latency is back to normal");
     } else if (before === undefined) log.warn(`${TEXTS[fault]}; this member avoids leadership. Check the disk`);
   }
 

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { systemClock } from "../../adapters/index.ts";
 import { FirstCatchUp } from "./first-catch-up.ts";
 
-test("a catch-up is recorded only when the store is durable, and counts only when it is recorded", async () => {
+test("the first catch-up is recorded after the store is durable, and completes after it is recorded", async () => {
   const catchUp = new FirstCatchUp(systemClock, { electionTimeoutMs: 60_000 });
   const durable = Promise.withResolvers<void>();
   const doneWhenRecorded: boolean[] = [];
@@ -17,7 +17,7 @@ test("a catch-up is recorded only when the store is durable, and counts only whe
   assert.deepEqual([doneWhenRecorded, catchUp.isDone], [[false], true]);
 });
 
-test("a member that stops before it has caught up records nothing", async () => {
+test("the first catch-up is not recorded if the member stops before it completes", async () => {
   const catchUp = new FirstCatchUp(systemClock, { electionTimeoutMs: 60_000 });
   const abort = new AbortController();
   const member = { linearize: async () => abort.abort(), persist: () => Promise.resolve() };

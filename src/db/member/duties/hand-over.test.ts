@@ -22,7 +22,7 @@ function leaderOfThree(connected: ReadonlySet<bigint>) {
   };
 }
 
-test("leadership goes to the connected voter that has most of the log", async () => {
+test("at shutdown, leadership is transferred to the connected voter with the highest match index", async () => {
   const chosen: bigint[] = [];
   const moveLeader = async (to: bigint): Promise<void> => void chosen.push(to);
   await handOver({ ...leaderOfThree(new Set([2n, 3n])), moveLeader });
@@ -31,7 +31,7 @@ test("leadership goes to the connected voter that has most of the log", async ()
   assert.deepEqual(chosen, [2n, 3n]);
 });
 
-test("a leader does not wait for a member that shuts down as well", async () => {
+test("a leadership transfer at shutdown is abandoned if the target disconnects", async () => {
   const connected = new Set([2n]);
   const leader = leaderOfThree(connected);
   const moveLeader = (): Promise<void> => {

@@ -28,7 +28,7 @@ export async function handOver({ replica, peers, clock, moveLeader, log }: HandO
   // When the whole cluster shuts down, the target may stop too, and would never respond.
   const watchConnection = async (): Promise<void> => {
     while (!settled.signal.aborted) {
-      if (!isConnected(to)) throw new Error("it has closed its connection");
+      if (!isConnected(to)) throw new Error("the target has closed its connection");
       await sleep(clock, POLL_MS, settled.signal);
     }
   };

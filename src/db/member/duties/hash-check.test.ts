@@ -5,7 +5,7 @@ import { checkHashes, findCorrupt } from "./hash-check.ts";
 
 const noted = (...hashes: [index: number, hash: number][]) => hashes.map(([index, hash]) => ({ index, hash }));
 
-test("members are compared where both have applied the same index", () => {
+test("the corruption check compares hashes only at indexes that both members have recorded", () => {
   const hashes = new Map([
     [1n, noted([100, 1], [200, 2], [205, 3])],
     [2n, noted([200, 2], [203, 9])],
@@ -15,7 +15,7 @@ test("members are compared where both have applied the same index", () => {
   assert.deepEqual(findCorrupt(hashes.set(3n, noted([206, 8])), 3), [], "it may be ahead, or behind");
 });
 
-test("only a majority tells which member is corrupt", () => {
+test("the corruption check names a member only if a majority has the same hash", () => {
   const hashes = new Map([
     [1n, noted([100, 1])],
     [2n, noted([100, 2])],
@@ -26,7 +26,7 @@ test("only a majority tells which member is corrupt", () => {
   assert.deepEqual(findCorrupt(hashes.set(3n, noted([100, 3])), 3), [0n]);
 });
 
-test("a member that stops while it asks its peers doesn't read its store again", async () => {
+test("the corruption check does not read the store if the member stops while requesting peer hashes", async () => {
   const abort = new AbortController();
   const member = { leader: 1n, replica: { stateHashes: () => assert.fail("the store is closed") } };
   const askForHashes = async () => {

@@ -40,7 +40,7 @@ class Machine {
       );
       assert.ok(
         startedMs + expiresAt >= Math.min(this.believed.get(id) ?? 0, startedMs + 1000 * TTL_SECONDS),
-        `lease ${id} ends early`,
+        `lease ${id} expires early`,
       );
       if (expiresAt <= 0) this.leases.delete(id);
       else expiries.set(id, expiresAt);
@@ -63,7 +63,7 @@ class Machine {
   }
 }
 
-test("a lease ends a second after its TTL at the latest, although every run is short, takes a lease, and is killed", () => {
+test("a lease expires within a second after its TTL, even if the member is repeatedly killed and restarted", () => {
   const machine = new Machine();
   machine.start().hold(1n);
   const states = [4000, 3900, 1100].map((ms, run) => {
@@ -74,7 +74,7 @@ test("a lease ends a second after its TTL at the latest, although every run is s
   assert.deepEqual(states, [true, true, false]);
 });
 
-test("across reboots, only the runs that stop cleanly add up", () => {
+test("across reboots, only runs that shut down cleanly count towards a lease's TTL", () => {
   const machine = new Machine();
   const run = (ms: number, { isClean }: { isClean: boolean }): boolean => {
     Object.assign(machine, { boot: `${machine.boot}'`, bootMs: 1e6 });
@@ -88,7 +88,7 @@ test("across reboots, only the runs that stop cleanly add up", () => {
   assert.deepEqual(states, [true, true, true, false]);
 });
 
-test("a note doesn't count after a run that has not kept it", () => {
+test("saved lease expiries are ignored after a run that did not update them", () => {
   const machine = new Machine();
   machine.start().hold(1n);
   machine.pass(60_000);
@@ -97,7 +97,7 @@ test("a note doesn't count after a run that has not kept it", () => {
   assert.ok(machine.leases.has(1n));
 });
 
-test("no lease ends before its holder believes so, through kills, reboots and notes that a power loss takes back", () => {
+test("no lease expires early despite kills, reboots and power losses that roll back the saved expiries", () => {
   for (let seed = 1; seed <= 100; seed++) {
     const [random, machine] = [new Prng(seed), new Machine()];
     for (let runs = 0; runs < 30; runs++) {

@@ -123,8 +123,8 @@ export class LeaseNote {
     { term, leaseExpiries, watchable }: LeadingReplica,
     { isFinal }: { readonly isFinal: boolean },
   ): void {
-    assert(leaseExpiries !== undefined, "only a leader knows when leases end");
-    assert(this.term === undefined || this.term === term, "a run writes its note in one term");
+    assert(leaseExpiries !== undefined, "only a leader knows when leases expire");
+    assert(this.term === undefined || this.term === term, "a process saves lease expiries in only one term");
     const { file, clock } = this.parts;
     // The replica's deadlines use this process's clock, and the note's times count from the machine's boot.
     const processNowMs = clock.now();
@@ -157,7 +157,7 @@ export class LeaseNote {
       const text = this.parts.file.read();
       return text === undefined ? undefined : parseNote(text);
     } catch (error) {
-      this.parts.log.warn({ error: messageOf(error) }, "cannot read the note about leases; each gets its whole TTL");
+      this.parts.log.warn({ error: messageOf(error) }, "cannot read the saved lease expiries; each lease gets its full TTL");
       return undefined;
     }
   }

@@ -67,14 +67,14 @@ async function perform(repair: Repair, member: ReplicatedMember, parts: RepairPa
       await member.alarms.deactivate(repair.alarm, "cluster");
       log.info(
         { member: idText(repair.alarm.memberId) },
-        "ended the CORRUPT alarm, because its member has left or has forked",
+        "disarmed the CORRUPT alarm, because its member was removed or its log has diverged",
       );
       return observer.repaired?.("corrupt-alarm");
     case "remove":
       await member.execute({ type: "member-remove", id: repair.id, by: "cluster" });
       log.warn(
         { member: idText(repair.id), clusterSize: config.clusterSize },
-        "removed a voter that does not answer, because --cluster-size other voters do",
+        "removed an unresponsive voter, because the other voters already satisfy --cluster-size",
       );
       return observer.repaired?.("dead-voter");
     default:

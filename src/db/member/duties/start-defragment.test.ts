@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { defragmentAfterStart } from "./start-defragment.ts";
 
-test("the store is defragmented from the threshold on", async () => {
+test("the store is defragmented at startup only if its unused space reaches the threshold", async () => {
   for (const [bytesMin, expected] of [
     [0, []],
     [61, ["Skipping defragmentation"]],

@@ -38,7 +38,7 @@ function singleMember({ sizeMib = 100, duringCopy = (_attempt: number): void => 
   return { member, store, stopping, warnings, run: () => convertStoreWhenDue(parts as unknown as ConversionParts) };
 }
 
-test("a conversion that would delay writes is abandoned, and retried with a growing delay", async () => {
+test("a SQLite conversion that would delay writes is abandoned, and retried with a growing delay", async () => {
   const { member, store, warnings, run } = singleMember({
     duringCopy(attempt) {
       store.unflushedBytes = attempt <= 6 ? 0.9 * MIB : 0.5 * MIB;
@@ -53,7 +53,7 @@ test("a conversion that would delay writes is abandoned, and retried with a grow
   );
 });
 
-test("a shutdown abandons the conversion of a large store, but not that of a small one", async () => {
+test("a shutdown aborts the SQLite conversion of a large store, but not of a small one", async () => {
   for (const [sizeMib, format] of [
     [100, "lmdb"],
     [1, "sqlite"],

@@ -8,7 +8,7 @@ import { defragmentWhenDue } from "./defragment.ts";
 
 const NO_NOTES = { read: () => undefined, write: () => Promise.resolve() };
 
-test("members whose files are all due defragment one after the other, even under continuous compaction, and leave no lease", async (t) => {
+test("members defragment one at a time, even under continuous compaction, and release the lock's lease", async (t) => {
   await using cluster = await MemoryCluster.start({ size: 3 });
   const stopping = new AbortController();
   t.after(() => stopping.abort());

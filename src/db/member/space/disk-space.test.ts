@@ -28,14 +28,14 @@ function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
   return { space, replica, disk };
 }
 
-test("the writes in flight fit into the free bytes, however many pages of the store are unused", () => {
+test("DiskSpace limits in-flight writes by the free disk space, regardless of unused store pages", () => {
   const { space } = lone({ freeMib: 15, unusedMib: 60 });
   space.admitted(2 * MIB);
   assert.equal(space.isBusy(0.5 * MIB), false);
   assert.equal(space.isBusy(MIB), true);
 });
 
-test("after a deletion, a large write is admitted alone, although the file hasn't shrunk", () => {
+test("DiskSpace admits one large write into pages freed by a deletion, although the file has not shrunk", () => {
   assert.equal(lone({ freeMib: 8 }).replica.given.roomBytes, 0);
   const { space, replica } = lone({ freeMib: 8, unusedMib: 60 });
   assert.equal(replica.given.roomBytes, 20 * MIB);
@@ -44,11 +44,11 @@ test("after a deletion, a large write is admitted alone, although the file hasn'
   assert.equal(space.isBusy(1), true);
 });
 
-test("the log isn't offered the bytes that the store is about to take", () => {
+test("the free space reported to the WAL excludes the space that pending store writes need", () => {
   assert.equal(lone({ freeMib: 30, unstoredMib: 6 }).replica.given.freeBytes, 18 * MIB);
 });
 
-test("the disk is measured when the log has grown, also if a compaction keeps the store's size", () => {
+test("DiskSpace measures the disk again when the WAL grows, even if the store's size is constant", () => {
   const { space, replica, disk } = lone({ freeMib: 40 });
   disk.freeBytes -= 16 * MIB;
   space.check(IDLE);
@@ -58,7 +58,7 @@ test("the disk is measured when the log has grown, also if a compaction keeps th
   assert.equal(replica.given.freeBytes, 24 * MIB);
 });
 
-test("no write is admitted while the free space is reserved, and the next one sees the room that was won", async () => {
+test("DiskSpace blocks writes while space is reserved, and then measures the reclaimed space", async () => {
   const { space, replica, disk } = lone({ freeMib: 14 });
   await space.reserveFor(async () => {
     assert.equal(space.isBusy(1), true);

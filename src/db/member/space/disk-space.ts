@@ -136,7 +136,7 @@ export class DiskSpace {
 
   /** Holds back all writes while `work` needs the free space. */
   async reserveFor<Result>(work: () => Promise<Result>): Promise<Result> {
-    assert(!this.isReserved, "the free space is reserved for one piece of work");
+    assert(!this.isReserved, "the free space is reserved for one task at a time");
     this.isReserved = true;
     try {
       return await work();

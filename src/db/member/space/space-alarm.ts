@@ -124,7 +124,7 @@ export class SpaceAlarm {
       const [memberId] = this.disarmableMembers();
       if (memberId === undefined) return;
       await member.alarms.deactivate({ memberId, type: "nospace" }, "cluster");
-      log.warn({ member: idText(memberId) }, "there is room again: disarmed the NOSPACE alarm");
+      log.warn({ member: idText(memberId) }, "space is available again: disarmed the NOSPACE alarm");
       observer.repaired?.("space-alarm");
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot disarm the NOSPACE alarm; retrying");

@@ -96,14 +96,14 @@ export class BoltFile {
   /** Yields the leaf elements of the subtree at `page`, in key order. */
   private *elements(page: Page, depth: number): Generator<Element, void, undefined> {
     const { bytes } = page;
-    if (bytes.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
+    if (bytes.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the page tree is corrupt");
     const fields = viewOf(bytes);
     const pageType = fields.getUint16(8, true);
     const count = fields.getUint16(10, true);
-    if (pageType !== LEAF && pageType !== BRANCH) throw new BoltError(`a page of the tree is of type ${pageType}`);
+    if (pageType !== LEAF && pageType !== BRANCH) throw new BoltError(`a tree page has the unexpected type ${pageType}`);
     for (let index = 0; index < count; index++) {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
-      if (at + ELEMENT_BYTES > bytes.length) throw new BoltError("a page is cut short");
+      if (at + ELEMENT_BYTES > bytes.length) throw new BoltError("a page is truncated");
       if (pageType === LEAF) yield leafElement(page, at);
       else yield* this.elements(this.page(numberAt(bytes, at + 8)), depth + 1);
     }
@@ -159,6 +159,6 @@ function metaAt(read: ReadFile, at: number): Meta | undefined {
 }
 
 function numberAt(bytes: Uint8Array, at: number): number {
-  if (at + 8 > bytes.length) throw new BoltError("a number is cut short");
+  if (at + 8 > bytes.length) throw new BoltError("a number is truncated");
   return Number(viewOf(bytes).getBigUint64(at, true));
 }

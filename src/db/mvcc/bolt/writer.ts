@@ -68,7 +68,7 @@ export function* writeBolt(
     written.push({ name, root: tree.root });
     next = tree.next;
   }
-  assert(next <= last, "the pages that were counted are enough");
+  assert(next <= last, "the precomputed page count is sufficient");
   for (; next < last; next++) yield new Uint8Array(PAGE_BYTES);
   yield bucketsPage(last, written);
 }

@@ -13,7 +13,7 @@ const contentOf = (number: number): Uint8Array => new Uint8Array(number % 7 === 
 const numbersIn = (rows: EngineReader, from: number, to: number): (number | undefined)[] =>
   [...rows.range("key", { from: keyOf(from), to: keyOf(to) })].map(([key]) => key[0]);
 
-test("readers see the same rows, whether they are appended, removed, written ahead or committed", () => {
+test("WriteBuffer reads stay correct across appends, removals, partial commits and full commits", () => {
   const steps = fc.constantFrom("append", "append", "append", "remove", "ahead", "commit");
   fc.assert(
     fc.property(fc.array(fc.tuple(steps, fc.nat(20)), { maxLength: 60, size: "max" }), (actions) => {

@@ -5,7 +5,7 @@ import { IntervalTree, type Span } from "./interval-tree.ts";
 
 const keyOf = (number: number): string => String(number).padStart(6, "0");
 
-test("it finds exactly the ranges that contain a key, while ranges come and go", () => {
+test("IntervalTree finds exactly the ranges that contain a key, across insertions and deletions", () => {
   const random = new Prng(1);
   const anyKey = (): string => keyOf(random.integer({ from: 0, to: 25 }));
   const tree = new IntervalTree<string>();
@@ -29,7 +29,7 @@ for (const [shape, spanAt] of Object.entries({
   disjoint: (at: number) => ({ from: keyOf(2 * at + 1), to: keyOf(2 * at + 2) }),
   nested: (at: number) => ({ from: keyOf(at + 1), to: keyOf(20_000 - at) }),
 })) {
-  test(`a search among 10,000 ${shape} ranges looks at few of them`, () => {
+  test(`an IntervalTree search among 10,000 ${shape} ranges visits only a few of them`, () => {
     const tree = new IntervalTree<number>();
     for (let at = 0; at < 10_000; at++) tree.add(spanAt(at), at);
     let reads = 0;

@@ -11,7 +11,7 @@ import { type WatchFilter, wantsType } from "./watch.ts";
 
 const eventOf = (key: string, type: KeyEvent["type"]): KeyEvent => ({ type, kv: { ...ABSENT, key: bytesOf(key) } });
 
-test("each watcher gets exactly the events that it wants, in order", () => {
+test("SyncedWatchers gives each watcher exactly the events that match its range and filters, in order", () => {
   const prng = new Prng(1);
   const anyKey = (): string => prng.pick([..."abcdef"]);
   for (let round = 0; round < 500; round++) {
@@ -35,7 +35,7 @@ test("each watcher gets exactly the events that it wants, in order", () => {
   }
 });
 
-test("a range that contains all events of a deletion is looked at once, and the others not at all", () => {
+test("SyncedWatchers checks a range that covers a whole deletion once, and skips unrelated ranges", () => {
   const index = new SyncedWatchers<WatchFilter>();
   let looks = 0;
   for (const range of [

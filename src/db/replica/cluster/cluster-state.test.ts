@@ -6,7 +6,7 @@ import { ClusterState } from "./cluster-state.ts";
 
 const firstMembers = [1n, 2n, 3n].map((id) => ({ id, name: "", peerUrls: [`http://m${id}:2380`], clientUrls: [] }));
 
-test("a member that joins a replaced one's cluster, and is sent the whole log, holds the same as the first members", () => {
+test("a replacement member that replays the whole log reaches the same state hash as the initial members", () => {
   const hashes = [firstMembers, []].map((known) => {
     const store = new Store(new MemoryEngine());
     const cluster = new ClusterState(store, membershipOf(known.map(({ id }) => `${id}`)), known);
@@ -22,7 +22,7 @@ test("a member that joins a replaced one's cluster, and is sent the whole log, h
   assert.equal(hashes[0], hashes[1]);
 });
 
-test("the name of an admitted member, committed late, keeps the client URLs that it has published", () => {
+test("a late member-publish command without client URLs keeps the URLs that were already published", () => {
   const cluster = new ClusterState(new Store(new MemoryEngine()), membershipOf(["1", "2", "3"]), firstMembers);
   cluster.apply({ type: "bootstrap", members: firstMembers });
   cluster.apply({ type: "cluster-version", version: 4 });
@@ -31,7 +31,7 @@ test("the name of an admitted member, committed late, keeps the client URLs that
   assert.deepEqual(cluster.attributesOf(1n)?.clientUrls, ["http://m1:2379"]);
 });
 
-test("a change of one alarm leaves the other alarms of its member and of its type", () => {
+test("deactivating an alarm leaves other alarms of the same member or type active", () => {
   const cluster = new ClusterState(new Store(new MemoryEngine()), membershipOf(["1", "2", "3"]), firstMembers);
   const alarm = { memberId: 1n, type: "corrupt" } as const;
   const others = [

@@ -32,7 +32,7 @@ const clusterCommand: fc.Arbitrary<ClusterCommand> = fc.oneof(
   }),
 );
 
-test("commands of the cluster come back as they were", () => {
+test("cluster commands survive an encoding round trip", () => {
   fc.assert(
     fc.property(id, clusterCommand, (proposal, command) => {
       const bytes = encodeProposal(proposal, command);
@@ -42,7 +42,7 @@ test("commands of the cluster come back as they were", () => {
   );
 });
 
-test("commands of the datastore come back with the same meaning", () => {
+test("store commands survive an encoding round trip, apart from default values", () => {
   fc.assert(
     fc.property(id, storeCommand, (proposal, command) => {
       const found = decodeProposal(encodeProposal(proposal, command));
@@ -51,7 +51,7 @@ test("commands of the datastore come back with the same meaning", () => {
   );
 });
 
-test("a store does the same with what comes back", () => {
+test("applying a decoded command has the same effect as applying the original", () => {
   fc.assert(
     fc.property(fc.array(storeCommand, { maxLength: 30 }), (commands) => {
       const [direct, decoded] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];
@@ -65,7 +65,7 @@ test("a store does the same with what comes back", () => {
   );
 });
 
-test("large values and many operations come back", () => {
+test("commands with large values or many operations survive an encoding round trip", () => {
   const value = new Uint8Array(1_500_000).fill(7);
   const put: RequestOp = { type: "put", request: { key: new Uint8Array([1]), value } };
   const success = Array.from(
@@ -82,7 +82,7 @@ test("large values and many operations come back", () => {
   }
 });
 
-test("bytes that are no command are refused, whatever they are", () => {
+test("decodeProposal rejects truncated input, and never throws on corrupt or random bytes", () => {
   const damaged = fc.tuple(
     fc.oneof(storeCommand, clusterCommand),
     fc.array(fc.tuple(fc.nat(200), fc.nat(255))),

@@ -49,11 +49,11 @@ function verdicts({ own, others, writeEveryMs = 20, forMs = 20_000 }: Cluster): 
   return changes;
 }
 
-test("one entry that hangs is a fault after one and a half election timeouts", () => {
+test("DiskHealth reports a hung WAL write after 1.5 election timeouts", () => {
   assert.deepEqual(verdicts({ own: () => HANGS, others: () => 0, writeEveryMs: 1e9 }), [[1500, "log hangs"]]);
 });
 
-test("a slow log is a fault within three election timeouts, under many writes and few", () => {
+test("DiskHealth reports a slow WAL within three election timeouts, at high and low write rates", () => {
   for (const ms of [100, 300, 1000])
     for (const writeEveryMs of [10, 250]) {
       const [[at, fault] = [], ...later] = verdicts({ own: () => ms, others: () => 0, writeEveryMs });
@@ -63,12 +63,12 @@ test("a slow log is a fault within three election timeouts, under many writes an
     }
 });
 
-test("a fault ends five election timeouts after the disk has recovered", () => {
+test("DiskHealth clears a fault five election timeouts after the disk has recovered", () => {
   const changes = verdicts({ own: (now) => (now < 4000 ? HANGS : 0), others: () => 0 });
   assert.deepEqual(changes.at(-1), [9010, undefined]);
 });
 
-test("disks that are alike are no fault, however slow and unsteady", () => {
+test("DiskHealth reports no fault if all members' disks are similarly slow and variable", () => {
   const random = new Prng(1);
   for (const ms of [100, 300, 900]) {
     const pace = (): number => ms * (0.8 + 0.4 * random.float());
@@ -76,16 +76,16 @@ test("disks that are alike are no fault, however slow and unsteady", () => {
   }
 });
 
-test("single slow syncs never add up", () => {
+test("DiskHealth reports no fault for occasional slow syncs", () => {
   assert.deepEqual(verdicts({ own: (now) => (now % 2000 === 0 ? 900 : 0), others: () => 0 }), []);
 });
 
-test("a hang is a fault only once the others are a majority, however long that has taken", () => {
+test("DiskHealth reports a hung WAL only after a majority of members has written the entry", () => {
   const others = (now: number): number => (now < 15_000 ? HANGS : 0);
   assert.deepEqual(verdicts({ own: () => HANGS, others }), [[16_500, "log hangs"]]);
 });
 
-test("the time in which the process was stopped doesn't count", () => {
+test("DiskHealth does not count the time during which the process was suspended", () => {
   const health = new DiskHealth(SETTINGS);
   const waiting = { role: "leader", lastIndex: 1, commitIndex: 1, durableIndex: 0 } as const;
   const store = { flushedCommits: 0, unflushedCommits: 1 };
@@ -106,16 +106,16 @@ function storeFaultAt({ commitMs, leadsFrom }: { commitMs: number; leadsFrom: nu
   return undefined;
 }
 
-test("a store that hangs is a fault after two election timeouts", () => {
+test("DiskHealth reports a hung store after two election timeouts", () => {
   assert.equal(storeFaultAt({ commitMs: HANGS, leadsFrom: 0 }), 2000);
 });
 
-test("a new leader tolerates a store that is as slow as before", () => {
+test("DiskHealth tolerates a new leader's store that was already as slow before the election", () => {
   assert.equal(storeFaultAt({ commitMs: 4000, leadsFrom: 1900 }), undefined);
   assert.equal(storeFaultAt({ commitMs: HANGS, leadsFrom: 1900 }), 5700);
 });
 
-test("commits that wait on purpose are no fault", () => {
+test("DiskHealth reports no fault while commits are deliberately paused", () => {
   const health = new DiskHealth(SETTINGS);
   const store = { flushedCommits: 0, unflushedCommits: 1 };
   for (let now = 0; now < 11_000; now += 100) {

@@ -23,13 +23,13 @@ function step(fault: DiskFault, { tried = [], isResting = false, transferTarget,
   return next.type === "transfer" ? `to ${next.to}` : next.type;
 }
 
-test("a leader whose log hangs tries one transfer, and then steps down", () => {
+test("a leader with a hung WAL tries one leadership transfer, and then steps down", () => {
   assert.equal(step("log hangs", { isResting: true }), "to c");
   assert.equal(step("log hangs", { tried: ["c"], transferTarget: "c" }), "stay");
   assert.equal(step("log hangs", { tried: ["c"] }), "step-down");
 });
 
-test("a leader that still serves tries each voter, never steps down, and rests", () => {
+test("a leader with a slow WAL or hung store tries a transfer to each voter, then backs off and keeps leading", () => {
   for (const fault of ["log is slow", "store hangs"] as const) {
     const steps = [[], ["c"], ["c", "b"]].map((tried) => step(fault, { tried }));
     assert.deepEqual(steps, ["to c", "to b", "give-up"]);
@@ -37,7 +37,7 @@ test("a leader that still serves tries each voter, never steps down, and rests",
   }
 });
 
-test("a leader with a bad log stays if the others are no quorum without it", () => {
+test("a leader with a hung WAL keeps leading if the other members cannot form a quorum", () => {
   for (const c of [{ misses: 1 }, { fault: "lost-log" as const }]) {
     assert.equal(step("log hangs", { c }), "stay");
     assert.equal(step("log hangs", { c, tried: ["b"] }), "stay");

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { LeaseClock } from "./lease-clock.ts";
 
-test("a new leader gives every lease its full time again, or what a checkpoint left", () => {
+test("a new leader resets each lease to its full TTL, or to its checkpointed remaining TTL", () => {
   const leases = [
     { id: 1n, ttlSeconds: 10, remainingSeconds: 0 },
     { id: 2n, ttlSeconds: 10, remainingSeconds: 3 },
@@ -14,10 +14,10 @@ test("a new leader gives every lease its full time again, or what a checkpoint l
   assert.equal(clock.expiryOf(2n), 9000);
   assert.deepEqual(clock.takeExpired(8999, 10), []);
   assert.deepEqual(clock.takeExpired(9000, 10), [2n]);
-  assert.equal(clock.expiryOf(2n), undefined, "what is being revoked cannot be renewed");
+  assert.equal(clock.expiryOf(2n), undefined, "a lease that is being revoked cannot be renewed");
 });
 
-test("leases expire in order, renewed ones later, as a list that is sorted every time would have it", () => {
+test("LeaseClock expires leases in deadline order across grants, renewals and revocations", () => {
   const step = fc.oneof(
     fc.record({ type: fc.constant("grant" as const), lease: fc.bigInt({ min: 1n, max: 30n }), ttl: fc.nat(50) }),
     fc.record({ type: fc.constant("renew" as const), lease: fc.bigInt({ min: 1n, max: 30n }), ttl: fc.nat(50) }),

@@ -5,7 +5,7 @@ import type { LeaseRequest } from "../peer-message.ts";
 import type { LeaderLeases } from "./leader-leases.ts";
 import { LeaseRequests } from "./lease-requests.ts";
 
-test("requests that time out while no leader is known are resent once, unless they were abandoned", () => {
+test("lease requests that time out while no leader is known are resent once, unless they were abandoned", () => {
   const node: { leader: string | undefined; term: number } = { leader: "1", term: 1 };
   const messages: { requests: LeaseRequest[] }[] = [];
   const context = { self: { node: "2" }, node, outbox: { messages }, retryMs: 100 };

@@ -15,15 +15,15 @@ function changeTo(membership: InitialState["membership"]): Entry[] {
   return [{ type: "membership", index: 1, term: 1, membership }];
 }
 
-test("a member that is alone protects no leader after a restart", () => {
+test("after a restart, a single-member cluster does not wait for a previous leader's lease to expire", () => {
   assert.equal(contactAt({ membership: ONE }), NOW - 1000);
   assert.equal(contactAt({ membership: ONE }, { isAlone: false }), NOW);
 });
 
-test("the claim to be alone doesn't count if the log names another member", () => {
+test("leaderContactAt ignores isAlone if the log lists another member", () => {
   assert.equal(contactAt({ membership: TWO }), NOW);
   assert.equal(contactAt({ membership: membershipOf([]) }), NOW, "it has joined, and knows no membership yet");
-  assert.equal(contactAt({ membership: ONE, entries: changeTo(TWO) }), NOW, "it was added, and may lead");
-  assert.equal(contactAt({ membership: TWO, entries: changeTo(ONE) }), NOW, "it may lead until its removal commits");
-  assert.equal(contactAt({ membership: { ...ONE, learners: ["2"] } }), NOW, "it may know of its promotion");
+  assert.equal(contactAt({ membership: ONE, entries: changeTo(TWO) }), NOW, "member 2 was added, and may lead");
+  assert.equal(contactAt({ membership: TWO, entries: changeTo(ONE) }), NOW, "member 2 may lead until its removal commits");
+  assert.equal(contactAt({ membership: { ...ONE, learners: ["2"] } }), NOW, "member 2 may have been promoted");
 });

@@ -29,7 +29,7 @@ for (const cause of [
   new RangeError("Array buffer allocation failed"),
   Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" }),
 ]) {
-  test(`${cause} is no evidence of damage, whether it happens once or always`, (t) => {
+  test(`store recovery does not treat ${cause} as corruption, even if it recurs`, (t) => {
     for (const options of [{ times: 1 }, {}]) {
       const engine = soundEngine();
       const fail = (): never => {
@@ -41,7 +41,7 @@ for (const cause of [
   });
 }
 
-test("any flipped bit of a committed row is damage, and the refused store stays as it was", () => {
+test("store recovery reports any flipped bit in a committed row as corruption, and changes nothing", () => {
   const sound = soundEngine();
   const rows = [
     ...[...sound.range("meta", {})].map((row) => ["meta", row] as const),

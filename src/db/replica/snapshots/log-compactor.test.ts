@@ -38,7 +38,7 @@ function joined(applied: number): LogCompactor {
 
 const store = { engine: "a", beganFull: false, freeBytes: Number.POSITIVE_INFINITY };
 
-test("a member that joined later keeps its log until it knows the voters", () => {
+test("a joining member does not compact its log until it knows the voters", () => {
   assert.equal(joined(ADDED_AT - 1).start({ ...store, durableIndex: ADDED_AT - 1 }), undefined);
   assert.equal(joined(ADDED_AT + 2).start({ ...store, durableIndex: ADDED_AT - 1 }), undefined);
   assert.notEqual(joined(ADDED_AT).start({ ...store, durableIndex: ADDED_AT }), undefined);
@@ -64,7 +64,7 @@ function withFollower(limits: Partial<CompactionLimits> = {}, freeBytes = store.
   return { compactor, follower, overruns, start, compact };
 }
 
-test("the entry count spares the entries that a follower needs after its snapshot", () => {
+test("count-based log compaction keeps the entries that a follower needs after its snapshot", () => {
   const { follower, compact, overruns } = withFollower();
   assert.equal(compact(), 100);
   Object.assign(follower, { needsSnapshot: false, silentTimeouts: 20 });
@@ -76,7 +76,7 @@ test("the entry count spares the entries that a follower needs after its snapsho
   assert.deepEqual(overruns, []);
 });
 
-test("a follower that returns while the snapshot is being saved keeps its entries", () => {
+test("log compaction keeps the entries of a follower that reconnects while the snapshot is being saved", () => {
   const { follower, start, compact } = withFollower();
   follower.silentTimeouts = 100;
   const started = start();
@@ -91,13 +91,13 @@ for (const [kind, limits, freeBytes] of [
   ["memory", { memoryBytesMax: 1_000_000 }, undefined],
   ["disk", {}, 1_000_000],
 ] as const) {
-  test(`the ${kind} limit overrides a follower that makes no progress, and is reported`, () => {
+  test(`at the ${kind} limit, the log is compacted past a stalled follower, and the overrun is reported`, () => {
     const { compact, overruns } = withFollower(limits, freeBytes);
     assert.equal(compact(), LAST - 5);
     assert.deepEqual(overruns, [kind]);
   });
 
-  test(`the ${kind} limit spares a follower whose backlog fits`, () => {
+  test(`log compaction keeps a follower's backlog that fits within the ${kind} limit`, () => {
     const { follower, compact, overruns } = withFollower(limits, freeBytes);
     follower.index = LAST - 300;
     assert.equal(compact(), LAST - 300);
@@ -116,7 +116,7 @@ test("a snapshot without disk space compacts nothing, and is retried after a del
   assert.equal(compact(), 100);
 });
 
-test("the lower log limit of a single member ends when a learner or a voter is added", () => {
+test("the lower log size limit of a single-member cluster stops applying when a learner or voter is added", () => {
   const limits = { snapshotCount: 1e9, keepEntries: 5, logBytesMax: 1e9, singleMemberLogBytesMax: 1000 };
   const isCompacted = [membershipOf(["d"]), membershipOf(["d"], ["a"]), membershipOf(["a", "d"])].map((value) => {
     const { node, wal } = joinedParts(100);

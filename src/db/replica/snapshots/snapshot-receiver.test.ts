@@ -60,7 +60,7 @@ function load(receiver: SnapshotReceiver): void {
   while (receiver.isLoading) receiver.load();
 }
 
-test("while the disk is behind chunks are not acknowledged; then the leader hears of all, and at last that the store is ready", () => {
+test("SnapshotReceiver withholds acknowledgements while the disk is behind, and finally reports 'durable'", () => {
   const { engine, receiver, answers } = received();
   const chunks = chunksOfStore();
   const acknowledged: number[] = [];
@@ -98,7 +98,7 @@ test("while the disk is behind chunks are not acknowledged; then the leader hear
   assert.equal(finish(receiver.take("store-2", () => assert.fail("it fits"))).liveKeys, KEYS);
 });
 
-test("a store that is ahead of its log is kept when the leader's is older", () => {
+test("a follower keeps its own store if that is newer than the leader's snapshot", () => {
   const { receiver, answers, own, commits } = received();
   const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: 75, sequence: 0 } as const;
   const message: StoreChunk = { ...head, chunk: new Uint8Array(9), isLast: true };
@@ -131,7 +131,7 @@ test("a store that is ahead of its log is kept when the leader's is older", () =
   assert.deepEqual(refFor(75), { engine: "store-1", appliedIndex: 76 });
 });
 
-test("a store is used for the snapshots that it covers, not for a newer one", () => {
+test("a received store satisfies InstallSnapshot only up to the store's applied index", () => {
   const { engine, receiver } = received();
   receiveStore(receiver);
   engine.flush();
@@ -143,7 +143,7 @@ test("a store is used for the snapshots that it covers, not for a newer one", ()
   assert(receiver.adapt(message).chunk.length > 0);
 });
 
-test("a complete store is reported as durable only when its engine has flushed it", () => {
+test("a received snapshot is reported as durable only after its engine has flushed it", () => {
   const { engine, receiver, answers } = received();
   receiveStore(receiver);
   load(receiver);
@@ -153,7 +153,7 @@ test("a complete store is reported as durable only when its engine has flushed i
   assert.equal(answers().at(-1)?.state, "durable");
 });
 
-test("a store that Raft has accepted is kept while the leader sends another", () => {
+test("a snapshot that Raft has accepted is kept while the leader sends another", () => {
   const { others, receiver } = received();
   const names = ["store-2", "store-3"];
   for (const [stream, name] of names.entries()) {
@@ -167,7 +167,7 @@ test("a store that Raft has accepted is kept while the leader sends another", ()
   for (const name of names) assert.equal(finish(receiver.take(name, () => assert.fail("it fits"))).liveKeys, KEYS);
 });
 
-test("a store that has become older than the accepted one, or than the member's own, is not used", () => {
+test("a received snapshot is not used if it is older than an accepted snapshot or the member's own store", () => {
   const { engine, others, receiver, own } = received();
   const snapshot = { lastIncludedIndex: KEYS, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) };
   const place = { offset: 0, chunk: Uint8Array.of(1), totalBytes: 1, sentAt: 0, round: 0 };
@@ -184,12 +184,12 @@ test("a store that has become older than the accepted one, or than the member's 
   load(receiver);
   assert.equal(isUsed(), false);
   finish(receiver.take("store-2", () => assert.fail("it fits")));
-  assert.equal(isUsed(), true, "nothing else stands in its way");
+  assert.equal(isUsed(), true, "no newer store exists");
   own.appliedIndex = KEYS + 10;
   assert.equal(isUsed(), false);
 });
 
-test("a store that does not fit is deleted, and the next transfer waits for more free space", (t) => {
+test("a snapshot that does not fit on disk is deleted, and the next transfer waits for more free space", (t) => {
   const { engines, others, receiver, answers } = received();
   const remove = t.mock.method(engines, "remove");
   const open = t.mock.method(engines, "open");

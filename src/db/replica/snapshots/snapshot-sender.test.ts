@@ -16,7 +16,7 @@ function* threeChunks(): Generator<Uint8Array, void, undefined> {
   for (const byte of [1, 2, 3]) yield Uint8Array.of(byte);
 }
 
-test("a follower that has lost the beginning of a store gets the whole store again", () => {
+test("a snapshot transfer restarts if the follower loses chunks that it had acknowledged", () => {
   const outbox = new ReplicaOutbox();
   const node = { role: "leader", term: 1 } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
@@ -61,7 +61,7 @@ function onStream({ isHeard = true } = {}) {
   };
 }
 
-test("chunks that a slow stream still holds are not sent again", () => {
+test("snapshot chunks that are still queued on a slow connection are not retransmitted", () => {
   const { answer, wait, sent } = onStream();
   wait(10);
   assert.deepEqual(sent(), ["?", "?"]);
@@ -70,7 +70,7 @@ test("chunks that a slow stream still holds are not sent again", () => {
   assert.deepEqual(sent(), [2]);
 });
 
-test("chunks that a stream has lost are sent again, once", () => {
+test("lost snapshot chunks are retransmitted exactly once on a stream transport", () => {
   const { answer, wait, sent } = onStream();
   answer(1);
   wait(10);
@@ -80,7 +80,7 @@ test("chunks that a stream has lost are sent again, once", () => {
   assert.deepEqual(sent(), [1, 2]);
 });
 
-test("late answers to chunks behind a gap cause no second repetition", () => {
+test("delayed responses to snapshot chunks after a gap do not cause a second retransmission", () => {
   const { answer, wait, sent } = onStream();
   // Chunk 0 is lost. The responses to chunk 1 and to the first probe are five ticks apart.
   for (let answers = 0; answers < 2; answers++) {
@@ -94,7 +94,7 @@ test("late answers to chunks behind a gap cause no second repetition", () => {
   assert.deepEqual(sent(), ["?", 0, 1]);
 });
 
-test("the store is not begun again while its chunks may be queued for a follower that answers heartbeats", () => {
+test("a snapshot transfer is not restarted while its chunks may be queued for a responsive follower", () => {
   const beginsAgain = ({ wait, sent, needsSnapshot }: ReturnType<typeof onStream>, ticks: number): boolean => {
     wait(ticks);
     needsSnapshot();
@@ -109,7 +109,7 @@ test("the store is not begun again while its chunks may be queued for a follower
   assert.equal(beginsAgain(astray, 100), true);
 });
 
-test("an aborted transfer is retried with exponential backoff, until the follower installs a snapshot", () => {
+test("an aborted snapshot transfer is retried with exponential backoff, until the follower installs a snapshot", () => {
   function* abortedChunks(): Generator<Uint8Array, void, undefined> {
     yield* [Uint8Array.of(1), Uint8Array.of(2)];
     throw new ViewAbortedError("the disk is filling up");
