@@ -1,4 +1,4 @@
-// Settings: what is out of range is refused, in words that say which setting, which value, and what is allowed.
+// Tests that an invalid setting is rejected with a message that gives its name, its value and the allowed range.
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
@@ -30,7 +30,7 @@ const ranges: Readonly<Record<NumericSetting, { from: number; to: number; whole:
 
 const names = Object.keys(ranges).filter((name): name is NumericSetting => name in ranges);
 
-/** The setting alone; heartbeatTicks goes with it where the election timeout is the shortest. */
+/** Returns options with one setting changed. heartbeatTicks is 1, which suits even the shortest election timeout. */
 function options(name: NumericSetting, value: number): RaftOptions {
   return { id: "1", heartbeatTicks: 1, [name]: value };
 }

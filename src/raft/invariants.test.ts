@@ -1,4 +1,4 @@
-// Every invariant of a single node notices the state that it forbids, and nothing else.
+// Tests that each single-node invariant detects its violation, and accepts valid states.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { checkInvariants, type Observed, observe } from "./invariants.ts";
@@ -26,7 +26,7 @@ function progressOfB(raft: Raft) {
   return progress;
 }
 
-/** What a step could do to a node, by the rule that forbids it. */
+/** For each invariant: its message, a valid node, and a change that violates the invariant. */
 const broken: readonly (readonly [rule: string, node: () => Raft, step: (raft: Raft) => void])[] = [
   [
     "entries are applied only after they were handed out",

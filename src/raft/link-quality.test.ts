@@ -1,4 +1,4 @@
-// The share of questions that followers answer: what moves it, what does not, and from where on links count as lossy.
+// Tests the link quality estimate: the fraction of the leader's requests that get a response.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { linksAreLossy, noteAnswered, noteUnanswered } from "./link-quality.ts";

@@ -1,4 +1,4 @@
-// The log against a naive one: a plain list that never forgets where it began.
+// Compares RaftLog with a simple array-based model.
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
@@ -17,7 +17,9 @@ const steps = fc.array(
   { maxLength: 40 },
 );
 
-/** The naive log: all entries there ever were up to now, and where the log begins, was handed out, and is durable. */
+/**
+ * The reference model: the entries, the compaction point, the last index returned in a Ready, and the durable index.
+ */
 class Model {
   entries: Entry[] = [];
   base = { index: 0, term: 0 };
@@ -152,7 +154,7 @@ test("§5.3 going back never skips an index at which the logs agree", () => {
     fc.property(logs, ({ shared, mine, theirs }) => {
       const grow = (start: number[], steps: readonly number[], parity: number) => {
         const terms = [...start];
-        // Even terms here, odd ones there: so the two never agree after the shared part.
+        // One log gets even terms and the other odd terms, so they never agree after the shared prefix.
         for (const step of steps) terms.push(2 * (Math.ceil((terms.at(-1) ?? 1) / 2) + step) + parity);
         return terms;
       };

@@ -1,5 +1,5 @@
-// Changes of the membership: any two configurations that can be active together have overlapping quorums, by brute
-// force.
+// Tests membership changes. Checks by brute force that any two configurations that can be active together have
+// overlapping quorums.
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
@@ -34,7 +34,7 @@ const changeLists: fc.Arbitrary<MembershipChange[]> = fc.array(
   { maxLength: 5 },
 );
 
-/** What the changes ask for, by the letter; undefined: they are not allowed. */
+/** The reference model: returns the membership after the changes, or undefined if they are invalid. */
 function wanted(current: Membership, changes: readonly MembershipChange[]): Membership | undefined {
   let { voters, learners } = current;
   if (new Set(changes.map(({ id }) => id)).size < changes.length) return undefined;

@@ -1,4 +1,4 @@
-// A follower's progress: flow control against a naive list, and invariants that no sequence of answers may break.
+// Tests follower progress: flow control compared with a simple model, and invariants under any sequence of responses.
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";

@@ -1,4 +1,4 @@
-// The durability that a message promises: the state that must be on its sender's disk first.
+// Tests which state must be durable on the sender's disk before each message may be sent.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { durabilityPromisedBy } from "./ready.ts";

@@ -1,4 +1,4 @@
-// The side effects of the snapshot handlers: freed memory, and the link quality that answers imply.
+// Tests the side effects of the snapshot handlers: freeing buffered chunks, and updating the link quality estimate.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { membershipOf } from "../membership.ts";
