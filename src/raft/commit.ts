@@ -10,7 +10,7 @@ import { appendAsLeader, becomeFollower } from "./roles.ts";
 /** Moves the leader's commitIndex to what a quorum holds durably (§5.3, §5.4.2). Returns whether it moved. */
 export function advanceCommit(raft: Raft): boolean {
   const { leader, stateMachine, voting } = raft;
-  assert(leader !== undefined, "only the leader commits by counting");
+  assert(leader !== undefined, "only the leader commits by counting replicas");
   const { log } = stateMachine;
   const quorumMatch = quorumValue(stateMachine.memberships.current, (id) => durableMatch(raft, id));
   if (quorumMatch <= stateMachine.commitIndex) return false;
@@ -65,7 +65,7 @@ function afterMembershipCommitted(raft: Raft): void {
 /** Removed members receive one more message, to learn of their removal, and are then forgotten. */
 function releaseRemoved(raft: Raft): void {
   const progress = raft.leader?.progress;
-  assert(progress !== undefined, "only a leader has progress to forget");
+  assert(progress !== undefined, "only a leader tracks follower progress");
   for (const id of progress.keys()) {
     if (isMember(raft.stateMachine.memberships.current, id)) continue;
     sendAppend(raft, id, { replyWanted: false });

@@ -35,7 +35,7 @@ function options(name: NumericSetting, value: number): RaftOptions {
   return { id: "1", heartbeatTicks: 1, [name]: value };
 }
 
-test("a value outside its range is refused, with the setting's name, the value and the range", () => {
+test("raftConfig rejects an out-of-range value, and reports the setting, the value and the range", () => {
   const values = fc.oneof(
     fc.double(),
     fc.integer(),
@@ -50,48 +50,48 @@ test("a value outside its range is refused, with the setting's name, the value a
         return;
       }
       const range = `${whole ? "a whole number from " : ""}${from} to ${to}`;
-      const message = `${name} is ${value}; allowed is ${range}`;
+      const message = `${name} is ${value}; expected ${range}`;
       assert.throws(() => raftConfig(options(name, value)), { name: "RangeError", message });
     }),
     { numRuns: 5000 },
   );
 });
 
-test("the ends of every range are allowed", () => {
+test("raftConfig accepts the minimum and maximum of every setting", () => {
   for (const name of names) {
     const { from, to } = ranges[name];
     for (const value of [from, to]) assert.equal(raftConfig(options(name, value))[name], value);
   }
 });
 
-test("heartbeats come at least twice in an election timeout", () => {
+test("raftConfig requires at least two heartbeats per election timeout", () => {
   for (let electionTimeoutTicks = 3; electionTimeoutTicks < 40; electionTimeoutTicks++) {
     const longest = Math.ceil(electionTimeoutTicks / 2) - 1;
     const settings = { id: "1", electionTimeoutTicks };
     assert.ok(2 * longest < electionTimeoutTicks);
     assert.equal(raftConfig({ ...settings, heartbeatTicks: longest }).heartbeatTicks, longest);
-    const message = `heartbeatTicks is ${longest + 1}; allowed is a whole number from 1 to ${longest}`;
+    const message = `heartbeatTicks is ${longest + 1}; expected a whole number from 1 to ${longest}`;
     assert.throws(() => raftConfig({ ...settings, heartbeatTicks: longest + 1 }), { message });
   }
 });
 
-test("the period of unanimous pre-votes is a whole number of ticks", () => {
+test("unanimousStartTicks must be a non-negative integer", () => {
   for (const unanimousStartTicks of [-1, 1.5, Number.NaN])
     assert.throws(() => raftConfig({ id: "1", unanimousStartTicks }), /^RangeError: unanimousStartTicks is /);
 });
 
-test("a lease of its own length is a whole number of ticks, and no longer than the election timeout", () => {
+test("leaseTicks must be a positive integer no larger than the election timeout", () => {
   const settings = { id: "1", electionTimeoutTicks: 20 };
   assert.equal(raftConfig(settings).leaseTicks, undefined);
   for (const leaseTicks of [1, 20]) assert.equal(raftConfig({ ...settings, leaseTicks }).leaseTicks, leaseTicks);
   for (const leaseTicks of [0, 1.5, 21]) {
-    const message = `leaseTicks is ${leaseTicks}; allowed is a whole number from 1 to 20`;
+    const message = `leaseTicks is ${leaseTicks}; expected a whole number from 1 to 20`;
     assert.throws(() => raftConfig({ ...settings, leaseTicks }), { name: "RangeError", message });
   }
 });
 
-test("a node needs an id, and a mode that exists", () => {
+test("raftConfig rejects an empty node ID and an unknown replication mode", () => {
   assert.throws(() => raftConfig({ id: "" }), { name: "RangeError", message: "id must not be empty" });
   const unknown: RaftOptions = JSON.parse('{"id":"1","replication":"lazy"}');
-  assert.throws(() => raftConfig(unknown), { message: "replication is lazy; allowed is eager or thrifty" });
+  assert.throws(() => raftConfig(unknown), { message: "replication is lazy; expected eager or thrifty" });
 });

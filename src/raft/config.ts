@@ -135,7 +135,7 @@ export function raftConfig(options: RaftOptions): RaftConfig {
   const config: RaftConfig = { ...defaults, ...options };
   if (config.id === "") throw new RangeError("id must not be empty");
   if (!["eager", "thrifty"].includes(config.replication)) {
-    throw new RangeError(`replication is ${config.replication}; allowed is eager or thrifty`);
+    throw new RangeError(`replication is ${config.replication}; expected eager or thrifty`);
   }
   requireTransport(config);
   requireRange("tickMs", config.tickMs, { from: 0.001, to: 1_000_000 });
@@ -169,19 +169,19 @@ const countsFromOne = [
 
 function requireTransport({ transport = "datagram", replication }: RaftConfig): void {
   if (!["datagram", "stream"].includes(transport)) {
-    throw new RangeError(`transport is ${transport}; allowed is datagram or stream`);
+    throw new RangeError(`transport is ${transport}; expected datagram or stream`);
   }
   // Thrifty replication switches to another follower when entries time out, but on a stream they never time out.
   if (transport === "stream" && replication === "thrifty") {
-    throw new RangeError("transport is stream; allowed with thrifty replication is datagram");
+    throw new RangeError("transport is stream; thrifty replication requires datagram");
   }
 }
 
 function requireWhole(name: string, value: number, { from, to }: { from: number; to: number }): void {
   const inside = Number.isInteger(value) && value >= from && value <= to;
-  if (!inside) throw new RangeError(`${name} is ${value}; allowed is a whole number from ${from} to ${to}`);
+  if (!inside) throw new RangeError(`${name} is ${value}; expected a whole number from ${from} to ${to}`);
 }
 
 function requireRange(name: string, value: number, { from, to }: { from: number; to: number }): void {
-  if (!(value >= from && value <= to)) throw new RangeError(`${name} is ${value}; allowed is ${from} to ${to}`);
+  if (!(value >= from && value <= to)) throw new RangeError(`${name} is ${value}; expected ${from} to ${to}`);
 }

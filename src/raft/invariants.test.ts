@@ -48,37 +48,37 @@ const broken: readonly (readonly [rule: string, node: () => Raft, step: (raft: R
     follower,
     ({ stateMachine }) => stateMachine.log.append([{ type: "no-op", index: 1, term: 9 }]),
   ],
-  ["the leader's view exists exactly while leading", leader, (raft) => Object.assign(raft, { leader: undefined })],
-  ["a leader knows that it leads", leader, ({ voting }) => Object.assign(voting, { leader: "B" })],
-  ["only a leader believes in itself", follower, ({ voting }) => Object.assign(voting, { leader: "A" })],
+  ["leader state exists exactly while leading", leader, (raft) => Object.assign(raft, { leader: undefined })],
+  ["a leader records itself as the leader", leader, ({ voting }) => Object.assign(voting, { leader: "B" })],
+  ["only a leader records itself as the leader", follower, ({ voting }) => Object.assign(voting, { leader: "A" })],
   ["a candidate has voted for itself", follower, ({ node }) => Object.assign(node, { role: "candidate" })],
   ["votes are counted only while campaigning", follower, ({ voting }) => voting.votesReceived.set("B", true)],
-  ["the leader keeps no progress of itself", leader, (raft) => raft.leader?.progress.set("A", newProgress(1))],
+  ["the leader has no progress entry for itself", leader, (raft) => raft.leader?.progress.set("A", newProgress(1))],
   ["matchIndex < nextIndex", leader, (raft) => Object.assign(progressOfB(raft), { nextIndex: 0 })],
   [
-    "a follower's agreed log is part of the leader's",
+    "matchIndex lies within the leader's log",
     leader,
     (raft) => {
       Object.assign(progressOfB(raft), { matchIndex: 2, nextIndex: 3 });
     },
   ],
   ["nothing beyond the log is sent", leader, (raft) => Object.assign(progressOfB(raft), { nextIndex: 3 })],
-  ["only pipelining has inflights", leader, (raft) => progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 })],
+  ["only the replicate state has inflights", leader, (raft) => progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 })],
   [
-    "what is under way is awaited",
+    "in-flight messages have a response timer",
     leader,
     (raft) => {
       progressOfB(raft).state = "replicate";
       progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 });
     },
   ],
-  ["a transfer belongs to state snapshot", leader, (raft) => Object.assign(progressOfB(raft), { state: "snapshot" })],
+  ["a transfer exists exactly in the snapshot state", leader, (raft) => Object.assign(progressOfB(raft), { state: "snapshot" })],
   ["the current term never decreases", follower, ({ voting }) => Object.assign(voting, { currentTerm: 2 })],
   ["one vote a term (§5.2)", leader, ({ voting }) => Object.assign(voting, { votedFor: undefined })],
 ];
 
 for (const [rule, node, step] of broken) {
-  test(`notices: ${rule}`, () => {
+  test(`checkInvariants enforces: ${rule}`, () => {
     const raft = node();
     const before = observe(raft);
     checkInvariants(raft, before);
@@ -87,13 +87,13 @@ for (const [rule, node, step] of broken) {
   });
 }
 
-test("notices: the commit index never decreases", () => {
+test("checkInvariants enforces: the commit index never decreases", () => {
   const raft = follower();
   const before: Observed = { ...observe(raft), commitIndex: 1 };
   assert.throws(() => checkInvariants(raft, before), { message: "the commit index never decreases" });
 });
 
-test("a leader never removes entries of its log (§5.3); one that leads no longer, or did not yet, may", () => {
+test("checkInvariants forbids log truncation only for a node that remains leader (§5.3)", () => {
   const rule = "a leader never removes entries of its log (§5.3)";
   const raft = leader();
   appendAsLeader(raft, { type: "no-op" });
@@ -106,7 +106,7 @@ test("a leader never removes entries of its log (§5.3); one that leads no longe
   assert.doesNotThrow(() => checkInvariants(raft, { ...before, role: "follower" }));
 });
 
-test("a new term brings a new vote", () => {
+test("checkInvariants allows the vote to change in a new term", () => {
   const raft = leader();
   const before = observe(raft);
   becomeFollower(raft, { term: raft.voting.currentTerm + 1, leader: "B" });

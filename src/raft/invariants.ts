@@ -37,16 +37,16 @@ function checkIndexes({ stateMachine, voting }: Raft): void {
   assert(lastApplied <= handedToApply, "entries are applied only after they were handed out");
   assert(handedToApply <= commitIndex, "only committed entries are handed out for applying");
   assert(commitIndex <= log.lastIndex, "the commit index lies within the log");
-  assert(log.firstIndex - 1 <= handedToApply, "only what has been applied, or came as a snapshot, is compacted");
-  assert(log.durableIndex <= log.handedIndex, "only what was handed out can be durable");
-  assert(log.handedIndex <= log.lastIndex, "only what is in the log can be handed out");
+  assert(log.firstIndex - 1 <= handedToApply, "compacted entries were applied or covered by a snapshot");
+  assert(log.durableIndex <= log.handedIndex, "only entries returned in a Ready can be durable");
+  assert(log.handedIndex <= log.lastIndex, "a Ready returns only entries in the log");
   assert(log.lastTerm <= voting.currentTerm, "no entry is newer than the current term");
 }
 
 function checkRoles({ node, leader, voting }: Raft): void {
-  assert((node.role === "leader") === (leader !== undefined), "the leader's view exists exactly while leading");
-  assert(node.role !== "leader" || voting.leader === node.id, "a leader knows that it leads");
-  assert(node.role === "leader" || voting.leader !== node.id, "only a leader believes in itself");
+  assert((node.role === "leader") === (leader !== undefined), "leader state exists exactly while leading");
+  assert(node.role !== "leader" || voting.leader === node.id, "a leader records itself as the leader");
+  assert(node.role === "leader" || voting.leader !== node.id, "only a leader records itself as the leader");
   assert(node.role !== "candidate" || voting.votedFor === node.id, "a candidate has voted for itself");
   const campaigning = node.role === "candidate" || node.role === "pre-candidate";
   assert(campaigning || voting.votesReceived.size === 0, "votes are counted only while campaigning");
@@ -54,16 +54,16 @@ function checkRoles({ node, leader, voting }: Raft): void {
 
 function checkProgress({ leader, node, stateMachine }: Raft): void {
   if (leader === undefined) return;
-  assert(!leader.progress.has(node.id), "the leader keeps no progress of itself");
+  assert(!leader.progress.has(node.id), "the leader has no progress entry for itself");
   for (const progress of leader.progress.values()) {
     assert(progress.matchIndex < progress.nextIndex, "matchIndex < nextIndex");
-    assert(progress.matchIndex <= stateMachine.log.lastIndex, "a follower's agreed log is part of the leader's");
+    assert(progress.matchIndex <= stateMachine.log.lastIndex, "matchIndex lies within the leader's log");
     assert(progress.nextIndex <= stateMachine.log.lastIndex + 1, "nothing beyond the log is sent");
-    assert(progress.state === "replicate" || progress.inflights.count === 0, "only pipelining has inflights");
-    assert(progress.inflights.count === 0 || progress.awaitingTicks !== undefined, "what is under way is awaited");
+    assert(progress.state === "replicate" || progress.inflights.count === 0, "only the replicate state has inflights");
+    assert(progress.inflights.count === 0 || progress.awaitingTicks !== undefined, "in-flight messages have a response timer");
     assert(
       (progress.state === "snapshot") === (progress.transfer !== undefined),
-      "a transfer belongs to state snapshot",
+      "a transfer exists exactly in the snapshot state",
     );
   }
 }

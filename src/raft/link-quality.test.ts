@@ -17,7 +17,7 @@ function leaderWith(answeredShare: number): LeaderState {
   };
 }
 
-test("an answer that was awaited raises the share towards 1, one that was not says nothing", () => {
+test("an expected response raises the link quality estimate, and an unsolicited one is ignored", () => {
   const leader = leaderWith(0.5);
   noteAnswered(leader, newProgress(1));
   assert.equal(leader.answeredShare, 0.5);
@@ -27,7 +27,7 @@ test("an answer that was awaited raises the share towards 1, one that was not sa
   assert.ok(leader.answeredShare > 0.99 && leader.answeredShare <= 1);
 });
 
-test("a missing answer of a living follower lowers the share towards 0, one of a silent follower says nothing about links", () => {
+test("a missing response lowers the link quality estimate only if the follower is otherwise responsive", () => {
   const leader = leaderWith(0.5);
   noteUnanswered(leader, { ...newProgress(1), responsive: false });
   assert.equal(leader.answeredShare, 0.5);
@@ -37,7 +37,7 @@ test("a missing answer of a living follower lowers the share towards 0, one of a
   assert.ok(leader.answeredShare < 0.01 && leader.answeredShare >= 0);
 });
 
-test("links are lossy when less than half of the questions are answered", () => {
+test("links count as lossy when fewer than half of the requests get a response", () => {
   assert.equal(linksAreLossy(leaderWith(0.5)), false);
   assert.equal(linksAreLossy(leaderWith(0.49)), true);
 });

@@ -103,7 +103,7 @@ function assertSame(log: RaftLog, model: Model): void {
   }
 }
 
-test("the log does what a plain list would do", () => {
+test("RaftLog matches an array-based model across appends, truncation and compaction", () => {
   fc.assert(
     fc.property(steps, (list) => {
       const log = new RaftLog({ index: 0, term: 0 });
@@ -117,7 +117,7 @@ test("the log does what a plain list would do", () => {
   );
 });
 
-test("a slice keeps its bounds, but is never empty when there is an entry", () => {
+test("RaftLog.slice respects its limits, but returns at least one entry if any is in range", () => {
   const bounds = fc.record({
     count: fc.integer({ min: 0, max: 12 }),
     from: fc.integer({ min: 1, max: 14 }),
@@ -143,7 +143,7 @@ test("a slice keeps its bounds, but is never empty when there is an entry", () =
   );
 });
 
-test("§5.3 going back never skips an index at which the logs agree", () => {
+test("§5.3 log backtracking never skips an index at which the logs agree", () => {
   // Two logs that agree up to a point, as Log Matching allows: the entries after it have other terms in each.
   const logs = fc.record({
     shared: fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 6 }),
@@ -171,7 +171,7 @@ test("§5.3 going back never skips an index at which the logs agree", () => {
         const at = follower.lastPossibleAgreement({ index: refused, term: leader.termAt(refused) ?? 0 });
         const answer = { index: Math.min(at, refused - 1), term: follower.termAt(at) ?? 0 };
         const next = leader.lastPossibleAgreement(answer);
-        assert.ok(next < refused, "every refusal makes progress");
+        assert.ok(next < refused, "every rejection makes progress");
         assert.ok(next >= common.length, `agreement at ${common.length} was skipped: ${next}`);
       }
     }),
@@ -194,7 +194,7 @@ test("§5.4.1 the log with the later last term is more up to date; with equal te
   );
 });
 
-test("gaps, falling terms and cuts into the snapshot are refused", () => {
+test("RaftLog rejects gaps, decreasing terms, and access to compacted entries", () => {
   const log = new RaftLog({ index: 5, term: 2 });
   assert.throws(() => log.append([{ index: 7, term: 2, type: "no-op" }]), /no gaps/);
   assert.throws(() => log.append([{ index: 6, term: 1, type: "no-op" }]), /terms never decrease/);

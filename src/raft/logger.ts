@@ -19,7 +19,7 @@ export function logRoleChange({ logger, node, voting }: Raft, before: RoleState)
   if (isUnchanged) return;
   const descriptions = {
     follower: leader === undefined ? `knows no leader in term ${term}` : `follows ${leader} in term ${term}`,
-    "pre-candidate": `asks for support for term ${term + 1}`,
+    "pre-candidate": `starts a pre-vote for term ${term + 1}`,
     candidate: `is a candidate in term ${term}`,
     leader: `leads term ${term}`,
   };

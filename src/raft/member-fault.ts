@@ -15,7 +15,7 @@ import type { Raft } from "./raft.ts";
 const warnings: Readonly<Record<MemberFault, string>> = {
   "lost-log": "has lost its log: remove it, and add it under a new id",
   "other-log":
-    "has committed what contradicts this log: it belongs to another cluster, or this member has lost its log",
+    "has committed entries that conflict with this log: it belongs to another cluster, or this member has lost its log",
 };
 
 /**
@@ -56,7 +56,7 @@ export function noteFault(
 export function noteFork(raft: Raft, leader: NodeId): void {
   warn(
     raft,
-    `what is committed here contradicts the log of ${leader}: a disk has lost entries, or belongs to another cluster`,
+    `the committed log here contradicts the log of ${leader}: a disk has lost entries, or belongs to another cluster`,
   );
   raft.node.hasForked = true;
 }

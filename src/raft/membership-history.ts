@@ -29,7 +29,7 @@ export class MembershipHistory {
   /** The membership that the entries up to `index` imply. */
   at(index: LogIndex): Membership {
     const step = this.#steps.findLast((candidate) => candidate.index <= index);
-    assert(step !== undefined, "the membership before the snapshot is forgotten");
+    assert(step !== undefined, "no membership from before the snapshot is requested");
     return step.membership;
   }
 

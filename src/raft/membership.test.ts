@@ -57,11 +57,11 @@ function assertWellFormed({ voters, votersOutgoing, learners, learnersNext }: Me
   assert.ok(!learners.some((id) => voters.includes(id) || votersOutgoing.includes(id)), "a learner has no vote");
   assert.ok(
     learnersNext.every((id) => votersOutgoing.includes(id) && !voters.includes(id)),
-    "who becomes learner votes on",
+    "a demoted voter stays in the outgoing configuration",
   );
 }
 
-test("a change leads to what was asked for, and quorums overlap on the way", () => {
+test("a membership change reaches the requested configuration, with overlapping quorums at every step", () => {
   fc.assert(
     fc.property(settled, changeLists, (current, changes) => {
       const result = changeMembership(current, changes);
@@ -98,7 +98,7 @@ test("a change of one voter needs no joint configuration", () => {
   );
 });
 
-test("a joint configuration is left before anything else changes", () => {
+test("a membership change is rejected while a joint configuration is active", () => {
   const joint: Membership = { voters: ["1", "4"], votersOutgoing: ["1", "2", "3"], learners: [], learnersNext: ["3"] };
   assert.deepEqual(changeMembership(joint, [{ type: "remove", id: "4" }]), {
     ok: false,
@@ -108,7 +108,7 @@ test("a joint configuration is left before anything else changes", () => {
   assert.throws(() => leaveJoint(membershipOf(["1"])), /only a joint configuration/);
 });
 
-test("voters of both halves vote, learners do not, all are members", () => {
+test("in a joint configuration, old and new voters vote, and learners are non-voting members", () => {
   const joint: Membership = { voters: ["2"], votersOutgoing: ["1"], learners: ["3"], learnersNext: ["1"] };
   assert.deepEqual(
     ["1", "2", "3", "4"].map((id) => isVoter(joint, id)),
@@ -120,7 +120,7 @@ test("voters of both halves vote, learners do not, all are members", () => {
 /** A history as a plain list of [index, number]; the number stands for a membership. */
 type Model = { readonly index: number; readonly size: number }[];
 
-test("the history gives the membership at every index, through truncation and compaction", () => {
+test("MembershipHistory returns the membership at every index, through truncation and compaction", () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("append", "truncate", "compact"), by: fc.integer({ min: 1, max: 5 }) }),
     { maxLength: 25 },

@@ -74,7 +74,7 @@ export function changeMembership(current: Membership, changes: readonly Membersh
   const target = targetOf(current, changes);
   if (!target.ok) return target;
   const { voters, learners } = target.membership;
-  if (sameMembership(target.membership, current)) return refuse("the change changes nothing");
+  if (sameMembership(target.membership, current)) return refuse("the change has no effect");
   const added = voters.filter((id) => !current.voters.includes(id)).length;
   const removed = current.voters.filter((id) => !voters.includes(id)).length;
   if (added + removed <= 1) return target;

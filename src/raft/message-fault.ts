@@ -18,13 +18,13 @@ function faultOfEntries({ prevLogIndex, prevLogTerm, entries, term }: AppendEntr
   let last = { index: prevLogIndex, term: prevLogTerm };
   for (const entry of entries) {
     if (entry.index !== last.index + 1) return `entry ${entry.index} follows entry ${last.index}`;
-    if (entry.term < last.term) return `the term falls at entry ${entry.index}`;
+    if (entry.term < last.term) return `the term decreases at entry ${entry.index}`;
     last = entry;
   }
-  return last.term > term ? `entry ${last.index} is of a later term` : undefined;
+  return last.term > term ? `entry ${last.index} has a higher term than the message` : undefined;
 }
 
 function faultOfChunk({ lastIncludedTerm, term, offset, chunk, totalBytes }: InstallSnapshot): string | undefined {
-  if (lastIncludedTerm > term) return "the snapshot is of a later term";
+  if (lastIncludedTerm > term) return "the snapshot has a higher term than the message";
   return offset + chunk.byteLength > totalBytes ? "the chunk ends after the snapshot" : undefined;
 }

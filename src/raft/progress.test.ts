@@ -15,7 +15,7 @@ import {
   presumeLost,
 } from "./progress.ts";
 
-test("inflights count and weigh what is under way, and are full at either limit", () => {
+test("Inflights tracks the count and size of in-flight messages, and is full at either limit", () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("add", "free", "clear"), bytes: fc.nat(100), back: fc.nat(6) }),
     { maxLength: 40 },
@@ -60,17 +60,17 @@ const snapshot = {
 
 function assertInvariants(progress: Progress): void {
   assert.ok(progress.matchIndex >= 0 && progress.matchIndex < progress.nextIndex, "0 <= matchIndex < nextIndex");
-  assert.ok(progress.state === "replicate" || progress.inflights.count === 0, "only pipelining has inflights");
-  assert.equal(progress.state === "snapshot", progress.transfer !== undefined, "a transfer belongs to state snapshot");
+  assert.ok(progress.state === "replicate" || progress.inflights.count === 0, "only the replicate state has inflights");
+  assert.equal(progress.state === "snapshot", progress.transfer !== undefined, "a transfer exists exactly in the snapshot state");
 }
 
 function assertNothingUnderWay(progress: Progress): void {
-  assert.equal(progress.nextIndex, progress.matchIndex + 1, "what is known is where it goes on");
+  assert.equal(progress.nextIndex, progress.matchIndex + 1, "replication resumes after matchIndex");
   assert.equal(progress.inflights.count, 0);
   assert.equal(progress.awaitingTicks, undefined);
 }
 
-test("no sequence of answers breaks the invariants, and stale answers change nothing that is known", () => {
+test("follower progress keeps its invariants for any response sequence, and ignores stale responses", () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("send", "match", "probe", "replicate", "snapshot", "hear"), value: fc.nat(20) }),
     { maxLength: 40 },
@@ -85,7 +85,7 @@ test("no sequence of answers breaks the invariants, and stale answers change not
           progress.inflights.add({ lastIndex: progress.nextIndex - 1, bytes: value });
           progress.awaitingTicks = 0;
         }
-        if (act === "match") assert.equal(advanceMatch(progress, value, 0), value > matchIndex, "news is what is new");
+        if (act === "match") assert.equal(advanceMatch(progress, value, 0), value > matchIndex, "only a higher index advances");
         if (act === "probe") becomeProbe(progress, matchIndex + 1 + value);
         if (act === "replicate") becomeReplicate(progress);
         if (act === "snapshot") becomeSnapshot(progress, snapshot);
@@ -96,21 +96,21 @@ test("no sequence of answers breaks the invariants, and stale answers change not
           assert.equal(progress.misses, 0);
         }
         assertInvariants(progress);
-        assert.ok(progress.matchIndex >= matchIndex, "matchIndex never falls");
-        assert.ok(progress.ackedSentAt >= ackedSentAt && progress.ackedRound >= ackedRound, "proofs never fall");
+        assert.ok(progress.matchIndex >= matchIndex, "matchIndex never decreases");
+        assert.ok(progress.ackedSentAt >= ackedSentAt && progress.ackedRound >= ackedRound, "acks never regress");
       }
     }),
     { numRuns: 3000 },
   );
 });
 
-test("a follower cannot be probed before what it is known to hold", () => {
+test("a follower cannot be probed at or below its matchIndex", () => {
   const progress = newProgress(5);
   advanceMatch(progress, 4, 0);
   assert.throws(() => becomeProbe(progress, 4), /nextIndex stays above matchIndex/);
 });
 
-test("a follower counts as silent after more misses than chance would bring, and only when that took long enough", () => {
+test("a follower is marked unresponsive only after five missed responses and a minimum time", () => {
   const after = ({ misses, silentTicks }: { misses: number; silentTicks: number }) => {
     const progress = newProgress(5);
     progress.ticksSinceHeard = silentTicks;

@@ -18,14 +18,14 @@ const memberships = fc
     return { voters, votersOutgoing, learners, learnersNext: [] };
   });
 
-test("a majority is the smallest number of which two always overlap", () => {
+test("majorityOf returns the smallest size at which any two subsets overlap", () => {
   for (let count = 1; count <= 20; count++) {
     assert.ok(2 * majorityOf(count) > count);
     assert.ok(2 * (majorityOf(count) - 1) <= count);
   }
 });
 
-test("isQuorum agrees with counting heads, for every subset", () => {
+test("isQuorum matches a brute-force count for every subset", () => {
   fc.assert(
     fc.property(memberships, (membership) => {
       for (const subset of subsetsOf(everybody)) {
@@ -69,14 +69,14 @@ test("an election is won by a quorum, and lost when no quorum is possible any mo
   );
 });
 
-test("completeQuorum chooses, in order, no more than it takes", () => {
+test("completeQuorum picks candidates in order, and only as many as a quorum needs", () => {
   const candidateLists = fc.tuple(someIds, fc.array(fc.constantFrom(...everybody), { maxLength: 9 }));
   fc.assert(
     fc.property(memberships, candidateLists, (membership, [covered, candidates]) => {
       const chosen = completeQuorum(membership, new Set(covered), candidates);
       const order = [...new Set(candidates)].filter((id) => chosen.includes(id));
       assert.deepEqual(chosen, order, "each once, in the candidates' order");
-      assert.ok(!chosen.some((id) => covered.includes(id)), "who is covered need not be asked");
+      assert.ok(!chosen.some((id) => covered.includes(id)), "already covered members are not chosen");
 
       const together = new Set([...covered, ...chosen]);
       for (const half of [membership.voters, membership.votersOutgoing].filter((voters) => voters.length > 0)) {

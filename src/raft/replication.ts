@@ -33,7 +33,7 @@ export function replicate(raft: Raft): void {
 export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWanted: boolean }): void {
   const { config, leader, stateMachine, voting } = raft;
   const progress = leader?.progress.get(id);
-  assert(leader !== undefined && progress !== undefined, "the leader knows whom it sends to");
+  assert(leader !== undefined && progress !== undefined, "the leader tracks the recipient's progress");
   const { log } = stateMachine;
   // A follower with a lost or diverged log must get only heartbeats. Probing at the end of the log ensures that: there
   // are no entries to send, and that position never needs a snapshot.
@@ -132,7 +132,7 @@ function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
 function inRotationOrder(raft: Raft, ids: readonly NodeId[]): NodeId[] {
   const followers = ids.map((id) => {
     const progress = raft.leader?.progress.get(id);
-    assert(progress !== undefined, "only followers have a turn");
+    assert(progress !== undefined, "only followers are in the send rotation");
     return { id, hasMissed: progress.misses > 0, idleTicks: progress.ticksSinceSent };
   });
   followers.sort((a, b) => {
@@ -146,7 +146,7 @@ function inRotationOrder(raft: Raft, ids: readonly NodeId[]): NodeId[] {
 /** Sends message after message, until the follower has everything or its window is full. */
 function sendWhatFits(raft: Raft, id: NodeId): void {
   const progress = raft.leader?.progress.get(id);
-  assert(progress !== undefined, "only followers are sent to");
+  assert(progress !== undefined, "entries are sent only to followers");
   do {
     const previousNextIndex = progress.nextIndex;
     sendAppend(raft, id, { replyWanted: true });

@@ -72,7 +72,7 @@ export function appendAsLeader(raft: Raft, payload: EntryPayload): LogIndex {
 /** Starts to replicate to members that have just been added. Removed members stay until the change is committed. */
 function followMembership(raft: Raft): void {
   const { leader, node, stateMachine } = raft;
-  assert(leader !== undefined, "only a leader follows the membership");
+  assert(leader !== undefined, "only a leader tracks the progress of new members");
   const entering = members(stateMachine.memberships.current).filter((id) => id !== node.id && !leader.progress.has(id));
   // The first probe starts at the last entry, which is the membership change that has just been appended.
   for (const id of entering) leader.progress.set(id, newProgress(stateMachine.log.lastIndex));

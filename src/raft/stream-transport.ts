@@ -44,7 +44,7 @@ export function hasEntriesQueuedOnStream({ config }: Raft, progress: Progress): 
 export function sendOvertakingHeartbeat(raft: Raft, id: NodeId): void {
   const { leader, stateMachine, node, voting } = raft;
   const progress = leader?.progress.get(id);
-  assert(leader !== undefined && progress !== undefined, "the leader knows whom it sends to");
+  assert(leader !== undefined && progress !== undefined, "the leader tracks the recipient's progress");
   const matchTerm = stateMachine.log.termAt(progress.matchIndex);
   send(raft, {
     type: "AppendEntries",

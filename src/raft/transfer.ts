@@ -47,7 +47,7 @@ export function sendTimeoutNowIfCaughtUp(raft: Raft): void {
  */
 export function sendTimeoutNow(raft: Raft, to: NodeId): void {
   const { leader, node, voting } = raft;
-  assert(leader !== undefined, "only the leader hands over");
+  assert(leader !== undefined, "only the leader transfers leadership");
   leader.leaseForfeited = true;
   send(raft, { type: "TimeoutNow", from: node.id, to, term: voting.currentTerm });
 }

@@ -42,6 +42,6 @@ export function warnOfSilentVoters(raft: Raft): void {
   const seconds = ((config.unanimousStartTicks ?? 0) * config.tickMs) / 1000;
   warn(
     raft,
-    `delays the election for up to ${seconds} s after its start: no answer from ${silent.join(", ")}, whose log may be newer`,
+    `delays the election for up to ${seconds} s after its start: no response from ${silent.join(", ")}, whose log may be newer`,
   );
 }

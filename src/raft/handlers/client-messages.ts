@@ -74,7 +74,7 @@ export function checkMembershipChange(
     ({ type, id }) => type === "add-voter" && leader.progress.get(id)?.fault !== undefined,
   );
   if (faultyVoter !== undefined)
-    return refuse(raft, "invalid-change", `the log of member ${faultyVoter.id} is not this cluster's`);
+    return refuse(raft, "invalid-change", `the log of member ${faultyVoter.id} was lost or belongs to another cluster`);
   const result = changeMembership(stateMachine.memberships.current, changes);
   return result.ok ? { membership: result.membership } : refuse(raft, "invalid-change", result.reason);
 }

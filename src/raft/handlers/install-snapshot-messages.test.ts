@@ -24,7 +24,7 @@ function chunk(offset: number): InstallSnapshot {
   return { type: "InstallSnapshot", from: "B", to: "A", term: 1, ...proof, ...snapshot, offset, chunk: bytes };
 }
 
-test("§7 the chunks are forgotten when the snapshot is installed", () => {
+test("§7 buffered snapshot chunks are freed when the snapshot is installed", () => {
   const raft = follower();
   handleInstallSnapshot(raft, chunk(0));
   assert.equal(raft.stateMachine.incoming?.offset, 2);
@@ -33,7 +33,7 @@ test("§7 the chunks are forgotten when the snapshot is installed", () => {
   assert.equal(raft.stateMachine.incoming, undefined);
 });
 
-test("§7 and when entries have made the snapshot needless meanwhile", () => {
+test("§7 buffered snapshot chunks are freed when AppendEntries has made the snapshot unnecessary", () => {
   const raft = follower();
   handleInstallSnapshot(raft, chunk(0));
   const entries = [1, 2].map((index) => ({ type: "no-op", index, term: 1 }) as const);
@@ -44,7 +44,7 @@ test("§7 and when entries have made the snapshot needless meanwhile", () => {
   assert.equal(raft.stateMachine.incoming, undefined);
 });
 
-test("an answer to a chunk says as much about the links as one to entries", () => {
+test("an InstallSnapshot response updates the link quality estimate like an AppendEntries response", () => {
   const raft = follower();
   becomeCandidate(raft);
   becomeLeader(raft);
