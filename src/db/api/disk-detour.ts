@@ -21,7 +21,11 @@ export class DiskDetour {
   refuses(client: string | undefined): boolean {
     const now = this.clock.now();
     const since = this.servedSince.get(client);
-    if (since !== undefined) return now - since >= SERVED_MS && this.servedSince.delete(client);
+    if (since !== undefined) {
+      if (now - since < SERVED_MS) return false;
+      this.servedSince.delete(client); // the next call starts a new period
+      return true;
+    }
     if (this.servedSince.size >= CONNECTIONS_MAX) this.end();
     this.servedSince.set(client, now);
     return false;

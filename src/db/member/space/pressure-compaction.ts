@@ -41,8 +41,8 @@ export class PressureCompaction {
   private deepRevision = Number.NEGATIVE_INFINITY;
   /** The revision of a deep compaction that is still deleting records. */
   private awaitedRevision: number | undefined;
-  /** The store's revision after the log replay at startup, or Infinity until the replay has finished. */
-  private openedRevision = Number.POSITIVE_INFINITY;
+  /** The store's revision after the log replay at startup, or undefined until the replay has finished. */
+  private openedRevision: number | undefined;
   /** Whether this member has received a write request since it started. */
   private hasWriters = false;
 
@@ -83,7 +83,7 @@ export class PressureCompaction {
     // The store is outdated while the member catches up, and while a snapshot replaces it.
     if (member.isCatchingUp || store.phase === "replaced") return;
     const used = Math.max(usedShare(member), this.disk.used);
-    this.openedRevision = Math.min(this.openedRevision, store.revision); // changes only the first time
+    this.openedRevision ??= store.revision;
     if (store.compactRevision >= this.deepRevision) {
       // Wait until the deep compaction has finished, and take the usage that remains as the new baseline.
       this.awaitedRevision ??= store.compactRevision;
@@ -108,7 +108,8 @@ export class PressureCompaction {
     const hasBlockedWrite = this.held.some(({ bytes }) => !space.hasRoom(bytes) && !this.disk.isBusy(bytes));
     // During an alarm, usage cannot grow to the next threshold, but deletions can create history that is worth
     // compacting. A store that was only opened and read keeps its history.
-    const isInUse = this.hasWriters || store.revision > this.openedRevision;
+    const hasNewRevisions = this.openedRevision !== undefined && store.revision > this.openedRevision;
+    const isInUse = this.hasWriters || hasNewRevisions;
     const isUrgent = hasBlockedWrite || (isAlarmed && isInUse);
     const isLeader = member.leader === member.memberId;
     if (!isUrgent && !isCompactionDue({ used, lowest: this.lowestUsage, isLeader })) return;
