@@ -22,7 +22,7 @@ export async function takeLegacyLock(file: string, mode: Mode): Promise<LegacyLo
   if (descriptor === "held") return "held";
   const close = (): void => closeSync(descriptor);
   if (HAS_OPEN_LOCKS) return { release: close };
-  const socket = isHeldByProgram(descriptor, mode) ? "held" : await listen(descriptor);
+  const socket = isFlockHeldElsewhere(descriptor, mode) ? "held" : await listen(descriptor);
   if (socket === "held") {
     close();
     return "held";
@@ -49,7 +49,7 @@ function openLocked(file: string, mode: Mode): number | "held" {
 /**
  * flock(1) locks the descriptor that it inherits. This process shares that open file, so the lock outlives the child.
  */
-function isHeldByProgram(descriptor: number, mode: Mode): boolean {
+function isFlockHeldElsewhere(descriptor: number, mode: Mode): boolean {
   const { status } = spawnSync("flock", ["-n", mode === "exclusive" ? "-x" : "-s", "3"], {
     stdio: ["ignore", "ignore", "ignore", descriptor],
   });

@@ -39,7 +39,7 @@ export type Decision =
   /**
    * `isSlowDiskFailover` means that the member could serve the call slowly. SlowDiskFailover rate-limits these errors.
    */
-  | { readonly type: "reject"; readonly error: RpcError; readonly isDetour?: true };
+  | { readonly type: "reject"; readonly error: RpcError; readonly isSlowDiskFailover?: true };
 
 const SERVE: Decision = { type: "serve" };
 const WAIT: Decision = { type: "wait" };
@@ -70,7 +70,7 @@ export function decide(member: MemberState, call: CallState): Decision {
   if (member.isLearner && !isServedByLearner(call)) return reject(learnerError(client, method));
   if (lacksLeader) return reject(noLeaderError(client, member));
   if (member.isDiskSlow && client.kind === "keelson" && waitsForDisk(call))
-    return { type: "reject", error: failoverError(client, method, { reason: undefined }), isDetour: true };
+    return { type: "reject", error: failoverError(client, method, { reason: undefined }), isSlowDiskFailover: true };
   return SERVE;
 }
 

@@ -4,20 +4,20 @@ import { assert, type Timer } from "../../base/index.ts";
 import { Health } from "../../protocol/etcd/proto/index.ts";
 import { type CallState, type Decision, decide, type MemberState } from "./admission-policy.ts";
 import { clientProfileOf } from "./client-profile.ts";
-import { DiskDetour } from "./disk-detour.ts";
 import type { Member } from "./member.ts";
 import { propertiesOf } from "./methods.ts";
 import { OpenStreams } from "./open-streams.ts";
 import type { ApiContext } from "./options.ts";
 import { type BoundMethod, type Call, unlessCancelled } from "./service.ts";
 import { isSerializableRead } from "./services/kv/kv-service.ts";
+import { SlowDiskFailover } from "./slow-disk-failover.ts";
 
 type Check = Pick<CallState, "stage" | "method" | "isSerializableRead">;
 
 export class Admission {
   private readonly member: Member;
   private readonly context: ApiContext;
-  private readonly detour: DiskDetour;
+  private readonly failover: SlowDiskFailover;
   private readonly unsubscribes: readonly (() => void)[];
   private readonly openStreams = new OpenStreams();
   /** The functions that wake the waiting calls. */
@@ -30,7 +30,7 @@ export class Admission {
   constructor(member: Member, context: ApiContext) {
     this.member = member;
     this.context = context;
-    this.detour = new DiskDetour(context.host.clock);
+    this.failover = new SlowDiskFailover(context.host.clock);
     this.unsubscribes = [
       member.onLeaderChange(() => this.leaderChanged()),
       member.availability.onChange(() => this.stateChanged()),
@@ -58,7 +58,7 @@ export class Admission {
     if (bound.kind === "unary") {
       const handle: typeof bound.handle = (request, call) => {
         if (!this.isHealthy()) return this.admit(call, checkOf(request), () => bound.handle(request, call));
-        this.detour.end();
+        this.failover.reset();
         return bound.handle(request, call);
       };
       return { ...bound, handle };
@@ -103,7 +103,7 @@ export class Admission {
       decision = this.decide(call, check, { hasWaited: end === "limit" });
     }
     if (decision.type === "serve") return serve();
-    const isRejected = decision.isDetour ? this.detour.refuses(call.client) : true;
+    const isRejected = decision.isSlowDiskFailover ? this.failover.shouldReject(call.client) : true;
     if (isRejected) throw decision.error;
     return serve();
   }

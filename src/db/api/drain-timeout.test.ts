@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock } from "../../base/index.ts";
-import { drainInTime } from "./drain-timeout.ts";
+import { drainWithTimeout } from "./drain-timeout.ts";
 import type { CompactionWait } from "./service.ts";
 
 /** Returns the whole seconds after which a client that reads nothing is aborted, or undefined if it isn't in 50 s. */
@@ -17,7 +17,7 @@ async function secondsUntilAbort(waitAt: (seconds: number) => CompactionWait): P
   let seconds = 0;
   let isAborted = false;
   const reader = { compactionWait: () => waitAt(seconds), backlogBytes: async () => 1 };
-  drainInTime({ writable: false, drain: () => new Promise(() => undefined) }, clock, reader).catch(() => {
+  drainWithTimeout({ writable: false, drain: () => new Promise(() => undefined) }, clock, reader).catch(() => {
     isAborted = true;
   });
   for (; seconds < 50; seconds += interval.ms / 1000) {

@@ -24,7 +24,7 @@ export interface CursorReader {
  * Resolves when the stream is writable. Rejects with RpcError if the client reads nothing for a minute, or with a
  * retryable one if `reader` blocks a compaction for too long.
  */
-export async function drainInTime(
+export async function drainWithTimeout(
   responses: Pick<Responses<unknown>, "writable" | "drain">,
   clock: Clock,
   reader?: CursorReader,

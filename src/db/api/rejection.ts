@@ -11,7 +11,7 @@ const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 /** All releases of Keelson's client retry any call after this error, at another member if they know one. */
 const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
 /**
- * No etcd server sends this text. etcd's Go client mistakes it for an error of its own load balancer, concludes that the
+ * No etcd server sends this text. etcd's Go client treats it as an error of its own load balancer, concludes that the
  * request was never sent, and retries even a write. That works with the clients of etcd 3.4 to 3.7.
  */
 export const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;

@@ -10,7 +10,7 @@ const KEYS = 30_000;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 /** Records the number of rows in the largest commit. */
-class NotingEngine extends MemoryEngine {
+class CommitSizeEngine extends MemoryEngine {
   largest = 0;
 
   override commit(writes: readonly Write[]): void {
@@ -20,7 +20,7 @@ class NotingEngine extends MemoryEngine {
 }
 
 function started(isShortOfSpace = false) {
-  const engine = new NotingEngine();
+  const engine = new CommitSizeEngine();
   const watchable = new WatchableStore(new Store(engine));
   const limits = {
     commitRows: COMMIT_ROWS,

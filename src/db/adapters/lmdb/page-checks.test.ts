@@ -15,7 +15,7 @@ const open = (file: string): LmdbFile => new LmdbFile(file, (error) => assert.fa
 const rowsOf = (file: LmdbFile): Row[][] => TABLES.map((table) => [...file.range(table, {})]);
 
 /** Generates puts, some with multi-page values, and deletes some again, which frees pages that were never written. */
-function drawTransaction(random: Prng, round: number): Write[] {
+function randomTransaction(random: Prng, round: number): Write[] {
   const table = random.pick(TABLES);
   const puts = Array.from({ length: random.integer({ from: 1, to: 40 }) }, (_, n) => ({
     table,
@@ -34,7 +34,7 @@ async function* generatedFiles(name: string) {
   for (let round = 0; ; round++) {
     const file = path.join(scratch, `${name}-${Math.floor(round / 8)}.mdb`);
     const writer = open(file);
-    await writer.write([drawTransaction(random, round)]).flushed;
+    await writer.write([randomTransaction(random, round)]).flushed;
     const [rows, fullSize] = [rowsOf(writer), writer.sizes().bytesOnDisk];
     await writer.close();
     yield { file, rows, fullSize };

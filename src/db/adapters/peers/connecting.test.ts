@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
-import { isConnectionRefused, limitConnecting, problemOf } from "./connecting.ts";
+import { isConnectionRefused, setConnectTimeout, problemOf } from "./connecting.ts";
 
 /** A socket that is connecting to `host`, under a mocked clock. */
 function connecting(t: TestContext, host: string): net.Socket {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const socket = new net.Socket().on("error", () => undefined);
-  limitConnecting(socket, { host, port: 2380 });
+  setConnectTimeout(socket, { host, port: 2380 });
   return socket;
 }
 

@@ -14,7 +14,7 @@ const LOOKUP_MS_MAX = 10_000;
 const CONNECT_MS_MAX = 3000;
 
 /** Destroys the socket if connecting takes too long. Returns a function that cancels the timeout. */
-export function limitConnecting(
+export function setConnectTimeout(
   socket: net.Socket,
   { host, socketFile }: Address,
   clock: Clock = systemClock,

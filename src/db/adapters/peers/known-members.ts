@@ -79,7 +79,7 @@ export class KnownMembers {
     const informed = ofCluster.filter(({ memberId, members }) => members.some(({ id }) => id === (memberId ?? id)));
     const isAnswered = informed.some(({ memberId }) => memberId !== this.#options.memberId());
     const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId());
-    const callers = isAnswered || isAlone ? [] : [...this.#introduced, unlocated(memberIdOf(from))];
+    const callers = isAnswered || isAlone ? [] : [...this.#introduced, memberWithoutUrls(memberIdOf(from))];
     this.#introduced = [
       ...new Map([...callers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each])).values(),
     ];
@@ -102,6 +102,6 @@ export function locatedMembers(
 }
 
 /** A peer without a known address, which can be reached only over the connection that it opened. */
-function unlocated(id: bigint): ClusterMember {
+function memberWithoutUrls(id: bigint): ClusterMember {
   return { id, name: "", peerUrls: [], clientUrls: [], isLearner: false };
 }

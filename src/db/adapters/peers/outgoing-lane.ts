@@ -15,7 +15,7 @@ import { ByteReader, type Clock, type Timer } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { isConnectionRefused, limitConnecting, problemOf } from "./connecting.ts";
+import { isConnectionRefused, setConnectTimeout, problemOf } from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
 import { bodyOf, FRAME_OVERHEAD_BYTES, frameOf, PeerFrameReader } from "./frames.ts";
 import {
@@ -232,7 +232,7 @@ export class OutgoingLane {
     this.state = "connecting";
     const reader = new PeerFrameReader();
     const socket = this.options.sockets.connect(address, () => this.sayHello(socket));
-    const liftLimit = limitConnecting(socket, address, this.clock);
+    const cancelConnectTimeout = setConnectTimeout(socket, address, this.clock);
     this.socket = socket;
     let problem: string | undefined = "the peer closed the connection";
     socket.on("data", (chunk) => {
@@ -243,7 +243,7 @@ export class OutgoingLane {
       for (const body of reader.push(chunk)) {
         if (this.socket !== socket) return; // abandoned, but data may still arrive
         if (this.state === "ready") this.receive(socket, body);
-        else this.receiveAnswer(socket, body, liftLimit);
+        else this.receiveAnswer(socket, body, cancelConnectTimeout);
       }
       this.options.budget.hold(socket, reader.unfinishedBytes);
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
@@ -277,7 +277,7 @@ export class OutgoingLane {
     socket.write(Buffer.concat([PREAMBLE, frame]));
   }
 
-  private receiveAnswer(socket: net.Socket, body: Uint8Array, liftLimit: () => void): void {
+  private receiveAnswer(socket: net.Socket, body: Uint8Array, cancelConnectTimeout: () => void): void {
     const challenge = readChallenge(body);
     if (challenge !== undefined) return this.prove(socket, challenge);
     const answer = readHelloAnswer(body);
@@ -290,7 +290,7 @@ export class OutgoingLane {
         answer.reason === "transient" ? TRANSIENT : new Error(`the peer rejected the connection: ${answer.refusal}`),
       );
     }
-    liftLimit();
+    cancelConnectTimeout();
     this.version = answer.version;
     if (this.requireVersion()) this.ready(socket);
   }

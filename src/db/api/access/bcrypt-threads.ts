@@ -53,7 +53,7 @@ export function reserveBcrypt(): void {
 }
 
 /** Calls `use` with the preloaded library. Rejects with `error` if the library was not preloaded. */
-function useReserve<Result>(error: unknown, use: (library: typeof bcrypt) => Promise<Result>): Promise<Result> {
+function usePreloaded<Result>(error: unknown, use: (library: typeof bcrypt) => Promise<Result>): Promise<Result> {
   if (reserve === undefined) return Promise.reject(error);
   const { library, pool } = reserve;
   return pool.run(() => use(library));
@@ -68,13 +68,13 @@ export class BcryptThreads implements PasswordHasher {
   hash(password: string, cost: number): Promise<string> {
     const options = { cost, version: "2a" } as const; // the form that etcd writes
     return this.call("hashSync", password, options).catch((error: unknown) =>
-      useReserve(error, (library) => library.hash(password, options)),
+      usePreloaded(error, (library) => library.hash(password, options)),
     );
   }
 
   verify(password: string, passwordHash: string): Promise<boolean> {
     return this.call("verifySync", password, passwordHash).catch((error: unknown) =>
-      useReserve(error, (library) => library.verify(password, passwordHash)),
+      usePreloaded(error, (library) => library.verify(password, passwordHash)),
     );
   }
 

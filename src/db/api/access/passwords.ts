@@ -156,7 +156,7 @@ export class Passwords {
 }
 
 /** Decodes a request's `hashedPassword` from base64. Throws RpcError if it is not a bcrypt hash. */
-export function givenHash(hashedPassword: string): string {
+export function decodePasswordHash(hashedPassword: string): string {
   const passwordHash = Buffer.from(hashedPassword, "base64").toString("latin1");
   if (BCRYPT_HASH.test(passwordHash)) return passwordHash;
   throw new RpcError("invalid-argument", "etcdserver: hashedPassword is not a bcrypt hash in base64");

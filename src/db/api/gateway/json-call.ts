@@ -5,7 +5,7 @@ import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobu
 import { AssertionError } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { clientOf } from "../client-socket.ts";
-import { drainInTime } from "../drain-timeout.ts";
+import { drainWithTimeout } from "../drain-timeout.ts";
 import { isExpired, readTimeout } from "../grpc/index.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
@@ -192,7 +192,7 @@ export class JsonCall implements Call, Responses<Init> {
     for (const chunk of chunks) {
       this.response.write(chunk);
       await this.host.scheduler.nextTurn();
-      await drainInTime(this, this.host.clock, reader);
+      await drainWithTimeout(this, this.host.clock, reader);
       if (this.isCancelled) return;
     }
   }

@@ -12,7 +12,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
-import { drainInTime } from "../drain-timeout.ts";
+import { drainWithTimeout } from "../drain-timeout.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import { NotCapableError } from "../rejection.ts";
 import {
@@ -324,7 +324,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
         if (this.isOver) return;
         this.stream.sendData(chunk);
         this.connection.answered();
-        await drainInTime(this, this.connection.host.clock, reader);
+        await drainWithTimeout(this, this.connection.host.clock, reader);
       }
     } catch (error) {
       if (this.needsResetToRetry(error)) this.stream.reset(ERROR.refusedStream);

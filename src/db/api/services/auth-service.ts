@@ -13,7 +13,7 @@ import { keyInterval, spanOf } from "../../mvcc/index.ts";
 import { authError, requireAuth } from "../access/authorization.ts";
 import { currentPrincipal } from "../access/caller.ts";
 import { issueJwt } from "../access/jwt.ts";
-import { givenHash, Passwords } from "../access/passwords.ts";
+import { decodePasswordHash, Passwords } from "../access/passwords.ts";
 import { issueToken } from "../access/tokens.ts";
 import type { Member } from "../member.ts";
 import type { ApiContext } from "../options.ts";
@@ -42,7 +42,7 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
   };
   /** As in etcd, a password takes precedence over a hash. */
   const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
-    password === "" && hashedPassword !== "" ? givenHash(hashedPassword) : passwords.hash(password);
+    password === "" && hashedPassword !== "" ? decodePasswordHash(hashedPassword) : passwords.hash(password);
   const ownMethods = bind(Tokens, {
     rotateKey: (_request, call) =>
       change({ type: "rotate-token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),

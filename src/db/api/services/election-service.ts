@@ -17,25 +17,25 @@ import {
   enqueue,
   findOldest,
   ifCreatedAt,
-  leaseOr,
+  ensureLease,
   prefixOfName,
   type QueuedKey,
   waitForOlder,
-  withoutCode,
+  withUnknownCode,
 } from "./wait-queue.ts";
 
 export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Election, {
     async campaign({ name, lease: given, value }, call) {
-      const lease = await withoutCode(leaseOr(member, host, given, call));
-      const entry = await withoutCode(win(member, { prefix: prefixOfName(name), lease, value }, call));
+      const lease = await withUnknownCode(ensureLease(member, host, given, call));
+      const entry = await withUnknownCode(win(member, { prefix: prefixOfName(name), lease, value }, call));
       const leader = { name, key: entry.key, rev: BigInt(entry.createRevision), lease };
       return { header: headerOf(member, entry.revision), leader };
     },
     async proclaim({ leader, value }, call) {
       const { key, rev, lease: held } = given(leader);
-      const lease = await withoutCode(leaseOr(member, host, held, call));
-      const { revision } = await withoutCode(proclaim(member, { leader: { key, rev, lease }, value }, call));
+      const lease = await withUnknownCode(ensureLease(member, host, held, call));
+      const { revision } = await withUnknownCode(proclaim(member, { leader: { key, rev, lease }, value }, call));
       return { header: headerOf(member, revision) };
     },
     async leader({ name }, call) {

@@ -9,12 +9,12 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError } from "./refusals.ts";
-import { dequeue, enqueue, findKey, leaseOr, prefixOfName, waitForOlder, withoutCode } from "./wait-queue.ts";
+import { dequeue, enqueue, findKey, ensureLease, prefixOfName, waitForOlder, withUnknownCode } from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {
     async lock({ name, lease }, call) {
-      const { key, revision } = await withoutCode(acquire(member, host, { name, lease }, call));
+      const { key, revision } = await withUnknownCode(acquire(member, host, { name, lease }, call));
       return { header: headerOf(member, revision), key };
     },
     async unlock({ key }, call) {
@@ -34,7 +34,7 @@ async function acquire(
   call: Call,
 ): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
   const prefix = prefixOfName(name);
-  const lease = await leaseOr(member, host, given, call);
+  const lease = await ensureLease(member, host, given, call);
   const entry = await enqueue(member, { prefix, lease, value: new Uint8Array(0) }, call);
   const { key, createRevision, valueBefore } = entry;
   try {

@@ -6,7 +6,7 @@ import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { ViewAbortedError } from "../../mvcc/index.ts";
 import { requireAuth } from "../access/authorization.ts";
-import { drainInTime } from "../drain-timeout.ts";
+import { drainWithTimeout } from "../drain-timeout.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
@@ -49,7 +49,7 @@ export async function streamSnapshot(
     burstBlobs--;
     if (burstBlobs <= 0 && !responses.writable) {
       const waitingSince = clock.now();
-      await drainInTime(responses, clock);
+      await drainWithTimeout(responses, clock);
       burstBlobs = clock.now() - waitingSince < BURST.drainMsMax ? BURST.blobs : 0;
     }
     if (cancelled) return;

@@ -24,14 +24,14 @@ const OWN_LEASE_TTL_SECONDS = 60;
 const CODES_DROPPED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
 
 /** Returns the client's lease ID, or grants a new lease if that ID is 0. */
-export async function leaseOr(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
+export async function ensureLease(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
   return given !== 0n
     ? given
     : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
 }
 
 /** Turns the errors in CODES_DROPPED into UNKNOWN with the same text, as etcd's lock and election services do. */
-export async function withoutCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
+export async function withUnknownCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;
   } catch (error) {

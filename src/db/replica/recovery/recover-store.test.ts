@@ -6,7 +6,7 @@ import type { ReplicaStorage } from "../options.ts";
 import { recoveringStore } from "./recover-store.ts";
 
 /** A store with five committed rows of "key", and two that were written ahead of a commit. */
-function soundEngine(): MemoryEngine {
+function intactEngine(): MemoryEngine {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (let count = 1; count <= 7; count++) {
@@ -31,7 +31,7 @@ for (const cause of [
 ]) {
   test(`store recovery does not treat ${cause} as corruption, even if it recurs`, (t) => {
     for (const options of [{ times: 1 }, {}]) {
-      const engine = soundEngine();
+      const engine = intactEngine();
       const fail = (): never => {
         throw cause;
       };
@@ -42,7 +42,7 @@ for (const cause of [
 }
 
 test("store recovery reports any flipped bit in a committed row as corruption, and changes nothing", () => {
-  const sound = soundEngine();
+  const sound = intactEngine();
   const rows = [
     ...[...sound.range("meta", {})].map((row) => ["meta", row] as const),
     ...[...sound.range("key", {})].slice(0, 5).map((row) => ["key", row] as const),
@@ -53,7 +53,7 @@ test("store recovery reports any flipped bit in a committed row as corruption, a
     for (let bit = 8 * from; bit < 8 * (key.length + value.length); bit++) {
       const row = Buffer.concat([key, value]);
       row.writeUInt8(row.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
-      const engine = soundEngine();
+      const engine = intactEngine();
       engine.commit([
         { table, key, value: undefined },
         { table, key: row.subarray(0, key.length), value: row.subarray(key.length) },

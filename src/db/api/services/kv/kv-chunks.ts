@@ -38,7 +38,7 @@ const NO_IDS = new Uint8Array(0);
 
 /**
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large
- * response are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
+ * response are counted in the index, and its records are read while it is sent. Meanwhile compaction keeps them unless
  * the client stalls (see drain-timeout.ts).
  */
 export function* readRange(

@@ -79,7 +79,7 @@ export function kvService(
       return scheduler.timeSliced(encodeDeletion(result, headerAt(result.revision)), call);
     },
     async txn(message, call) {
-      const request = readableTxn(message, { operationsMax: txnOperationsMax, rules: grantRules() });
+      const request = parseTxnRequest(message, { operationsMax: txnOperationsMax, rules: grantRules() });
       throwIfRefused(checkTxn(request, { operationsMax: txnOperationsMax }));
       const isRead = isReadOnly(request);
       if (!isRead) checkSize(call);
@@ -110,7 +110,7 @@ export function kvService(
 }
 
 /** Converts a message to a request. If that fails, throws the error that etcd would report. */
-function readableTxn(
+function parseTxnRequest(
   message: TxnMessage,
   { operationsMax, rules }: { readonly operationsMax: number; readonly rules: GrantRules },
 ): TxnRequest {

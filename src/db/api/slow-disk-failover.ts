@@ -8,7 +8,7 @@ const SERVED_MS = 1000;
 /** This class is not notified of closed connections, so the map is cleared when it reaches this size. */
 const CONNECTIONS_MAX = 100_000;
 
-export class DiskDetour {
+export class SlowDiskFailover {
   private readonly clock: Pick<Clock, "now">;
   /** The start of each connection's current service period, keyed by the client's address and port. */
   private readonly servedSince = new Map<string | undefined, number>();
@@ -18,7 +18,7 @@ export class DiskDetour {
   }
 
   /** Records a call from this client, and returns whether to reject it. */
-  refuses(client: string | undefined): boolean {
+  shouldReject(client: string | undefined): boolean {
     const now = this.clock.now();
     const since = this.servedSince.get(client);
     if (since !== undefined) {
@@ -26,13 +26,13 @@ export class DiskDetour {
       this.servedSince.delete(client); // the next call starts a new period
       return true;
     }
-    if (this.servedSince.size >= CONNECTIONS_MAX) this.end();
+    if (this.servedSince.size >= CONNECTIONS_MAX) this.reset();
     this.servedSince.set(client, now);
     return false;
   }
 
   /** Forgets all connections. Called when the disk is healthy. */
-  end(): void {
+  reset(): void {
     if (this.servedSince.size > 0) this.servedSince.clear();
   }
 }
