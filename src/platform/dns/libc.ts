@@ -1,4 +1,5 @@
-// Lookups by the C library. Each occupies a thread of libuv's pool until it ends, and can't be cancelled.
+// DNS lookups through the C library. Each lookup occupies a libuv pool thread until it completes, and can't be
+// cancelled.
 import { lookup, lookupService } from "node:dns/promises";
 import type { LookupResult } from "./name-servers.ts";
 

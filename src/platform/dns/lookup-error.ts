@@ -1,4 +1,4 @@
-// The error of a failed lookup, with the codes of Node's own.
+// The error for a failed DNS lookup. It uses the same error codes as Node's resolver.
 
 const REASONS = {
   "not-found": ["ENOTFOUND", "no such host"],

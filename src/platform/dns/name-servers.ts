@@ -13,8 +13,8 @@ const ONCE = { timeout: 5000, tries: 1 };
 const RETRIES_AFTER_MS = 500;
 const RETRIES = { timeout: 500, maxTimeout: 1000, tries: 5 };
 /**
- * How long the query for IPv6 may take once that for IPv4 has settled the lookup (RFC 8305 §3). Some name servers never
- * answer it.
+ * How long to wait for the IPv6 query once the IPv4 query has determined the result (RFC 8305 §3). Some name servers
+ * never respond to IPv6 queries.
  */
 const RESOLUTION_DELAY_MS = 300;
 /** The same delay, if the missing family may be the only one that works. */
@@ -25,18 +25,18 @@ const NOT_FOUND: readonly unknown[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 export type LookupResult = readonly string[] | LookupProblem;
 
 export interface QueryOptions {
-  /** Instead of those of resolv.conf. */
+  /** Name servers to use instead of those in resolv.conf. */
   readonly servers: readonly string[] | undefined;
-  /** Ends the queries; they count as unanswered. */
+  /** Cancels the queries, which are then treated as timed out. */
   readonly signal: AbortSignal | undefined;
 }
 
-/** Returns the resolver for the next name; undefined: the lookup has ended. */
+/** Returns the resolver for the next name, or undefined if the lookup has finished or was cancelled. */
 type NextResolver = () => Resolver | undefined;
 
 /**
- * The addresses of the first of these names that has any. A timeout ends the search, because a later name may be
- * another host.
+ * Returns the addresses of the first name that resolves. A timeout stops the search, because a later name may refer to
+ * a different host.
  */
 export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<LookupResult> {
   return hedged(options, async (nextResolver) => {
@@ -101,7 +101,7 @@ async function queryBothFamilies(resolver: Resolver, name: string): Promise<Look
   const limitOther = (ms: number): void => void timers.push(setTimeout(() => resolver.cancel(), ms));
   let isMissing = false;
   const ipv4 = resolver.resolve4(name).then(resultOf, (error: NodeJS.ErrnoException) => {
-    isMissing = error.code === "ENOTFOUND"; // in any family
+    isMissing = error.code === "ENOTFOUND"; // the name does not exist in any address family
     return problemOf(error);
   });
   const ipv6 = resolver.resolve6(name).then(resultOf, problemOf);
@@ -118,7 +118,7 @@ function isFound(result: LookupResult): result is readonly string[] {
   return typeof result !== "string";
 }
 
-/** An alias may have no addresses of a family. */
+/** An empty response is possible: a CNAME may have no addresses in the requested family. */
 function resultOf(addresses: readonly string[]): LookupResult {
   return addresses.length === 0 ? "not-found" : addresses;
 }

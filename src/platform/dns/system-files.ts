@@ -57,7 +57,10 @@ interface Machine {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** LOCALDOMAIN and RES_OPTIONS override the file. Without any domain, that of the machine's name is searched. */
+/**
+ * Parses resolv.conf. LOCALDOMAIN and RES_OPTIONS override the file. If no search domain is configured, the domain of
+ * the host name is used.
+ */
 export function parseSearchRules(text: string, { hostname, environment }: Machine): SearchRules {
   const { LOCALDOMAIN: ownDomains, RES_OPTIONS: ownOptions = "" } = environment;
   const overrides = [ownDomains === undefined ? "" : `search ${ownDomains}`, `options ${ownOptions}`];
@@ -69,7 +72,7 @@ export function parseSearchRules(text: string, { hostname, environment }: Machin
   return { domains: domains.map(withoutFinalDot).filter((domain) => domain !== ""), ndots: Number(ndots ?? 1) };
 }
 
-/** The complete names to ask for, in order. A name with a final dot is complete. */
+/** Returns the fully qualified names to query, in order. A name with a trailing dot is already fully qualified. */
 export function searchNames(name: string, { domains, ndots }: SearchRules): readonly string[] {
   if (name.endsWith(".")) return [withoutFinalDot(name)];
   const completed = domains.map((domain) => `${name}.${domain}`);

@@ -1,10 +1,11 @@
-// The owner of the files that root creates.
+// Sets the owner of files that are created by root.
 //
-// Problem: a service runs as its own user, and someone runs a script on its data directory with sudo. The service can't
-// open the script's new files, and so never starts again.
+// Suppose that a service runs as its own user, and an operator runs a script on its data directory with sudo. The
+// service cannot open the files that the script created, and fails to start.
 //
-// Idea: root gives each new file to the owner of the file's directory, before it writes or renames it. Root doesn't
-// become that user instead, who may be unable to read the package, a key or a backup.
+// To prevent this, root changes the owner of each new file to the owner of its directory, before writing or renaming
+// the file. The process does not switch to that user instead, because the user may be unable to read the package, a key
+// or a backup.
 import { lchownSync, lstatSync, type Stats, statSync } from "node:fs";
 import { lchown, lstat, stat } from "node:fs/promises";
 import path from "node:path";
@@ -39,7 +40,7 @@ export async function inheritOwner(file: string): Promise<void> {
   }
 }
 
-/** A file with a second name may be any file of the system. */
+/** Excludes hard links, which could refer to any file on the system. */
 function isRootsOwn(stats: Stats): boolean {
   return stats.uid === ROOT && (stats.isDirectory() || stats.nlink === 1);
 }

@@ -7,9 +7,9 @@ export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 export const SNIFF_BYTES = 2;
 
 /**
- * Detects the encoding from a text's first two bytes. Without a mark, a zero byte decides: the files that we read begin
- * with an ASCII character, and no text holds the character U+0000. The mark of UTF-8 needs no case of its own:
- * TextDecoder drops it.
+ * Detects the encoding from the first two bytes. Without a byte order mark (BOM), a zero byte indicates UTF-16: our
+ * input files start with an ASCII character, and never contain U+0000. A UTF-8 BOM needs no special case, because
+ * TextDecoder strips it.
  */
 export function encodingOf(head: Uint8Array): Encoding {
   const [first, second] = head;

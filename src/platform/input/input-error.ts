@@ -12,7 +12,7 @@ export class InputError extends Error {
   }
 }
 
-/** Turns what the file system, zlib or a decoder throws into an InputError. */
+/** Converts a file system, zlib or decoder error to an InputError. */
 export function inputErrorOf(error: unknown): InputError {
   return error instanceof InputError ? error : new InputError(problemOf(error), { cause: error });
 }

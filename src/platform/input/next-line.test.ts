@@ -14,7 +14,8 @@ const ENCODERS: Readonly<Record<string, (text: string) => Buffer>> = {
 };
 
 /**
- * In UTF-16, U+0A41 beside U+4E00 has the bytes of a line feed. The second line doesn't begin with an ASCII character.
+ * In UTF-16, U+0A41 next to U+4E00 contains the bytes of a line feed. The second line starts with a non-ASCII
+ * character.
  */
 const LINES = ["pw \u0A41\u4E00\u0A41 ", "пароль🔑"];
 

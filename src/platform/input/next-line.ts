@@ -1,5 +1,5 @@
-// One line of a stream whose rest belongs to another reader: a password on standard input, followed by a second one or
-// by a value.
+// Reads one line from a stream, and leaves the rest for the next reader. For example, a password on standard input may
+// be followed by another password or by a value.
 import type { Readable } from "node:stream";
 import { type Encoding, encodingOf } from "./encoding.ts";
 import { inputErrorOf } from "./input-error.ts";
@@ -14,7 +14,9 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   "utf-16be": Buffer.of(0, 0x0a),
 };
 
-/** Put before the rest of the stream, so that its next reader finds the same encoding. */
+/**
+ * The byte order mark that is prepended to the rest of the stream, so that the next reader detects the same encoding.
+ */
 const MARK: Readonly<Record<Encoding, Buffer>> = {
   "utf-8": Buffer.of(),
   "utf-16le": Buffer.of(0xff, 0xfe),
@@ -22,8 +24,8 @@ const MARK: Readonly<Record<Encoding, Buffer>> = {
 };
 
 /**
- * The next line without its end, in the encodings of all other text; undefined at the end of the stream. The last line
- * may lack its newline. What follows the line stays in the stream, which is paused. Throws InputError.
+ * Reads the next UTF-8 or UTF-16 line, without its line ending. Returns undefined at the end of the stream. The last
+ * line may lack its newline. The remaining data stays in the stream, which is paused. Throws InputError.
  */
 export async function nextLine(stream: Readable): Promise<string | undefined> {
   try {
@@ -35,7 +37,7 @@ export async function nextLine(stream: Readable): Promise<string | undefined> {
   }
 }
 
-/** With its line feed, if it has one. */
+/** Reads the bytes of the next line, including its line feed, if any. */
 async function bytesOfLine(stream: Readable): Promise<Buffer> {
   let bytes = Buffer.alloc(0);
   if (stream.readableEnded) return bytes;

@@ -1,4 +1,4 @@
-// One text, as editors and shells save it: every reader gives the same.
+// Tests that all readers decode the same text from the encodings that editors and shells produce.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

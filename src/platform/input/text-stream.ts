@@ -1,4 +1,4 @@
-// Streams of text of any length, in chunks or lines. They have the same encodings as whole texts, gzipped or not.
+// Streams text of any length, in chunks or lines. Accepts the same encodings as text-file.ts, including gzip.
 import { Readable } from "node:stream";
 import { encodingOf, isGzip, SNIFF_BYTES } from "./encoding.ts";
 import { InputError, inputErrorOf } from "./input-error.ts";
@@ -8,13 +8,13 @@ const CHUNK_BYTES = 256 * 1024;
 
 interface StreamOptions {
   /**
-   * Refuses a text that ends within a character or within gzip's data. By default it ends there: the writer may have
-   * been killed.
+   * Whether to reject input that is truncated in the middle of a character or of the gzip data. By default such input
+   * is accepted, because the writer may have been killed.
    */
   readonly requiresEnd?: boolean;
 }
 
-/** The lines of a text, without their ends. Ending the loop early closes `source`. Throws InputError. */
+/** Yields lines without their line endings. Leaving the loop early closes `source`. Throws InputError. */
 export async function* textLines(
   source: AsyncIterable<Buffer>,
   options: StreamOptions = {},
@@ -23,8 +23,8 @@ export async function* textLines(
 }
 
 /**
- * A text in pieces of whole lines, which may end with "\r\n". A last line without an end is a piece of its own. Ending
- * the loop early closes `source`. Throws InputError, also for a line above LINE_CHARS_MAX.
+ * Yields chunks of complete lines, which may end with "\r\n". An unterminated last line is a separate chunk. Leaving
+ * the loop early closes `source`. Throws InputError if the input is unreadable or a line exceeds LINE_CHARS_MAX.
  */
 export async function* textPieces(
   source: AsyncIterable<Buffer>,
@@ -57,9 +57,7 @@ async function* decoded(
   }
 }
 
-/**
- * The same bytes, with a first chunk that is long enough to detect the format: a pipe may deliver one byte at a time.
- */
+/** Buffers the first chunk until it is long enough to detect the format. A pipe may deliver one byte at a time. */
 async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of source) {
@@ -71,7 +69,7 @@ async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buf
   if (head !== undefined && head.length > 0) yield head;
 }
 
-/** The same bytes, unpacked if they begin as gzip does. */
+/** Decompresses the stream if it starts with the gzip magic number. */
 async function* inflated(
   source: AsyncIterable<Buffer>,
   options: StreamOptions,
@@ -94,7 +92,7 @@ async function* gunzipped(
   bytes: AsyncGenerator<Buffer>,
   { requiresEnd = false }: StreamOptions,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const { createGunzip } = await import("node:zlib"); // most commands do without
+  const { createGunzip } = await import("node:zlib"); // loaded lazily, because few commands need it
   const source = Readable.from(bytes, { objectMode: false });
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
   source.on("error", (error) => gunzip.destroy(error));

@@ -1,5 +1,5 @@
-// All bytes of a file or of standard input, up to a limit. A regular file beyond it is refused by its size. A pipe or a
-// device has no size and may never end, so it is refused as soon as it has delivered too much.
+// Reads a whole file or standard input, up to a size limit. The size of a regular file is checked in advance. A pipe or
+// device has no size and may never end, so it is rejected as soon as it exceeds the limit.
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { inputErrorOf } from "./input-error.ts";
@@ -58,7 +58,7 @@ function readToEnd(descriptor: number, bytesMax: number): Buffer {
   const { size } = fstatSync(descriptor);
   if (size > bytesMax) throw tooLarge(bytesMax);
   const chunks: Buffer[] = [];
-  // A regular file fits into the first chunk, with room to notice its end, so it is never copied.
+  // A regular file fits into the first chunk, with a spare byte to detect EOF, so it is never copied.
   let chunk = Buffer.allocUnsafe(size + 1);
   let filled = 0;
   for (let total = 0; total <= bytesMax; ) {
@@ -89,7 +89,7 @@ async function collect(
   return Buffer.concat(chunks);
 }
 
-/** Node's error for a file that can't be opened names it already, and has a code that programs test. */
+/** Adds the file name to an error. Node's open errors are kept: they include the name, and callers check their code. */
 function withFileName(file: string, error: unknown): Error {
   const { message, cause } = inputErrorOf(error);
   return cause instanceof Error && "path" in cause ? cause : new Error(`${file}: ${message}`, { cause });

@@ -1,10 +1,7 @@
 // The error for unusable certificates, keys and names.
 import { UsageError } from "../../base/index.ts";
 
-/**
- * Why a certificate can't be read or created. The message is one line; it doesn't name the file that something was read
- * from.
- */
+/** Thrown if a certificate can't be read or created. The message is one line, and does not include the file name. */
 export class CertificateError extends UsageError {
   override readonly name = "CertificateError";
 }

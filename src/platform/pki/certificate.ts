@@ -61,9 +61,9 @@ export interface Certificate {
   readonly publicKey: Buffer;
   readonly extensions: readonly Extension[];
   readonly basicConstraints: { readonly isCa: boolean; readonly pathLength: number | undefined } | undefined;
-  /** The first eight bits; undefined: unrestricted. */
+  /** The first eight key usage bits, or undefined if the usage is unrestricted. */
   readonly keyUsage: number | undefined;
-  /** OIDs; undefined: unrestricted. */
+  /** The permitted usages as OIDs, or undefined if the usage is unrestricted. */
   readonly extendedKeyUsage: readonly string[] | undefined;
   /** The GeneralNames of subjectAltName. */
   readonly alternativeNames: readonly Element[];
@@ -108,8 +108,8 @@ export function isSelfSigned(certificate: Certificate): boolean {
 }
 
 /**
- * The common name of a distinguished name as Node prints it, in lines such as "O=Example" and "CN=m1". Without one, all
- * lines.
+ * Extracts the common name from a distinguished name in Node's format, which has lines such as "O=Example" and "CN=m1".
+ * Returns all attributes if there is no common name.
  */
 export function nameIn(distinguishedName: string | undefined): string {
   const lines = distinguishedName?.split("\n") ?? [];

@@ -1,5 +1,5 @@
-// The rules for a chain whose signatures are valid: those of Go's crypto/x509, and those of OpenSSL that Go doesn't
-// have.
+// Validation rules for a certificate chain whose signatures are valid: the rules of Go's crypto/x509, plus OpenSSL's
+// additional rules.
 import { hasShortKey, hasSupportedKey, hasSupportedSignature } from "./algorithms.ts";
 import {
   type Certificate,
@@ -34,7 +34,7 @@ interface Link extends Use {
   readonly issuer: Certificate | undefined;
 }
 
-/** Returns the problem of a certificate, with advice. */
+/** Returns a description of the violation with advice, or undefined if the certificate passes. */
 type Rule = (link: Link) => string | undefined;
 
 const GO_RULES: readonly Rule[] = [
@@ -52,14 +52,14 @@ const GO_RULES: readonly Rule[] = [
 const OPENSSL_RULES: readonly Rule[] = [keyLength, signingUsage, nameConstraints];
 
 /**
- * Everything for which Go refuses the chain, except some name constraints, which OpenSSL checks. Each text has the
- * cause and advice, and continues a sentence that begins with the leaf, such as "the server's certificate".
+ * Returns every reason why Go would reject the chain, except for some name constraints, which OpenSSL checks. Each text
+ * gives the cause and advice, and completes a sentence whose subject is the leaf, such as "the server's certificate".
  */
 export function violationsOf(chain: Chain, use: Use): readonly string[] {
   return apply(GO_RULES, chain, use);
 }
 
-/** Why the chain is valid only if OpenSSL accepts it, too; undefined if the rules here cover everything in it. */
+/** Returns the reason why the chain also requires OpenSSL's approval, or undefined if the rules here are sufficient. */
 export function reservationOf(chain: Chain, use: Use): string | undefined {
   return apply(OPENSSL_RULES, chain, use)[0];
 }
@@ -160,7 +160,7 @@ function permittedNames({ certificate, depth, chain: [leaf] }: Link): string | u
 const ANY_POLICY = "2.5.29.32.0";
 const REQUIRE_EXPLICIT_POLICY = 0x80;
 
-/** Stricter than RFC 5280, section 6.1: it requires one policy that all certificates name, and knows no mappings. */
+/** Stricter than RFC 5280, section 6.1: all certificates must share one policy, and policy mappings are unsupported. */
 function explicitPolicy({ certificate, issuer, chain }: Link): string | undefined {
   const constraints = extensionOf(certificate, EXTENSION.policyConstraints);
   if (issuer === undefined || constraints === undefined) return undefined;

@@ -12,18 +12,18 @@ export const UTC_TIME = 0x17;
 export const GENERALIZED_TIME = 0x18;
 export const SEQUENCE = 0x30;
 
-/** A value: its type, and the bytes after its length. */
+/** A DER element: its tag and its content bytes. */
 export interface Element {
   readonly tag: number;
   readonly content: Buffer;
 }
 
-/** The values that follow each other in `bytes`. Throws CertificateError if one is cut off. */
+/** Parses the consecutive elements in `bytes`. Throws CertificateError if an element is truncated. */
 export function elementsOf(bytes: Buffer): readonly Element[] {
   const elements: Element[] = [];
   for (let at = 0; at < bytes.length; ) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2);
-    // From 128 on, the first byte counts the bytes of the length.
+    // In the long form (128 and above), the first byte gives the size of the length field.
     const lengthBytes = first < 128 ? 0 : first - 128;
     const start = at + 2 + lengthBytes;
     const length = lengthBytes === 0 ? first : Number.parseInt(bytes.toString("hex", at + 2, start), 16);
@@ -34,7 +34,7 @@ export function elementsOf(bytes: Buffer): readonly Element[] {
   return elements;
 }
 
-/** Throws CertificateError if the element is missing, or has another type. */
+/** Throws CertificateError if the element is missing, or has the wrong type. */
 export function contentOf(element: Element | undefined, tag: number): Buffer {
   if (element?.tag !== tag) throw new CertificateError("a DER value is missing, or has another type");
   return element.content;

@@ -1,12 +1,13 @@
-// Adapters for Node's TLS: the certificates that the other end sent, and OpenSSL's objections.
+// Extracts the peer's certificates and OpenSSL's verification errors from Node's TLS API.
 import type { TLSSocket } from "node:tls";
 import { parseCertificate } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
 import type { Presented } from "./verify.ts";
 
 /**
- * Call it once, when the handshake is complete: Node 24 removes the certificates from the connection while it returns
- * them. Throws CertificateError if there is none, or a damaged one.
+ * Returns the certificates that the peer presented. Call it only once, after the handshake: Node 24 removes the
+ * certificates from the connection when it returns them. Throws CertificateError if there is no certificate, or if one
+ * is malformed.
  */
 export function presentedOn(socket: TLSSocket, opensslError: string | undefined): Presented {
   const all = [];
@@ -17,14 +18,14 @@ export function presentedOn(socket: TLSSocket, opensslError: string | undefined)
   return { certificates: [leaf, ...others], opensslError };
 }
 
-/** For a connection that `tls.connect` opened: the code with which OpenSSL refused the server's certificate. */
+/** Returns OpenSSL's error code if it rejected the server's certificate on a `tls.connect` connection. */
 export function opensslErrorOn({ authorized, authorizationError }: TLSSocket): string | undefined {
   return authorized ? undefined : String(authorizationError);
 }
 
 /**
- * Why `tls.createSecureContext` refused a certificate as too weak, with advice; undefined for other errors. It
- * continues the file's name.
+ * Explains why `tls.createSecureContext` rejected a certificate as too weak, in a phrase that follows the file name.
+ * Returns undefined for other errors.
  */
 export function weaknessIn(error: unknown): string | undefined {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";

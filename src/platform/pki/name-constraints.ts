@@ -1,8 +1,8 @@
-// The name constraints of a CA (RFC 5280, section 4.2.1.10), for the names that can identify a member or a user: hosts,
-// IP addresses and URIs.
+// Checks a CA's name constraints (RFC 5280, section 4.2.1.10) for the names that can identify a member or a user: host
+// names, IP addresses and URIs.
 //
-// OpenSSL checks them, too, but its consent isn't enough. It may have built another chain from the same certificates,
-// through a CA without constraints that Go refuses. It also takes a wildcard literally, so `*.example.com` would pass
+// OpenSSL also checks them, but that is not sufficient. It may have built a different chain from the same certificates,
+// through an unconstrained CA that Go rejects. It also compares wildcards literally, so `*.example.com` would pass
 // although `db.example.com` is excluded.
 import { isIP } from "node:net";
 import { type Certificate, EXTENSION, extensionOf, NAME_TAG } from "./certificate.ts";
@@ -14,7 +14,7 @@ export type NameConstraints = Readonly<Record<"permitted" | "excluded", readonly
 const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 
-/** No label is empty. Otherwise `db.example.com.` would escape an exclusion. */
+/** Matches a domain without empty labels. Otherwise `db.example.com.` would bypass an exclusion. */
 const DOMAIN = /^[^.]+(\.[^.]+)*$/;
 
 /** Both lists are empty if the CA has no constraints. */
@@ -45,13 +45,13 @@ export function satisfies(leaf: Certificate, constraints: NameConstraints): bool
   });
 }
 
-/** `network`: an address, then a mask of the same length. */
+/** `network` is an address followed by a mask of the same length. */
 function isInNetwork(address: Buffer, network: Buffer): boolean {
   if (network.length !== 2 * address.length) return false;
   return address.every((byte, at) => ((byte ^ network.readUInt8(at)) & network.readUInt8(address.length + at)) === 0);
 }
 
-/** A domain with a leading dot has only its subdomains. The empty one has all hosts. */
+/** A domain with a leading dot matches only its subdomains. The empty domain matches every host. */
 function isInDomain(host: string, domain: string): boolean {
   return domain === "" || host === domain || host.endsWith(domain.startsWith(".") ? domain : `.${domain}`);
 }

@@ -47,7 +47,7 @@ export function matchesHost(certificate: Named, host: string): boolean {
   return wanted !== "" && names.some((name) => candidates.includes(lowerCase(name)));
 }
 
-/** Says that the certificate isn't for `host`. It continues a sentence that begins with the certificate. */
+/** Describes a host name mismatch, in a phrase that follows a subject such as "the certificate". */
 export function wrongHost(certificate: Named, host: string): string {
   const all = hostListOf(certificate);
   if (all.length === 0) return `has no subject alternative name for ${host}, and a common name doesn't count`;

@@ -1,4 +1,4 @@
-// The one reader of PEM (RFC 7468), for members, the client and `keelson cert`.
+// The PEM (RFC 7468) parser shared by members, the client and `keelson cert`.
 //
 // PEM files are edited and concatenated with every kind of tool. A bundle may have a byte order mark before each block,
 // no newline between two blocks, comments in any code page, or one part in UTF-16. The blocks themselves are ASCII. So
@@ -19,8 +19,8 @@ export interface PemBlock {
 }
 
 /**
- * Receives a part of the text that can't be used. Like every message here, `problem` continues a sentence that begins
- * with the file's name.
+ * Called for each unusable part of the input. Like every message in this file, `problem` is a phrase that follows the
+ * file name.
  */
 export type OnSkipped = (problem: string) => void;
 
@@ -34,8 +34,8 @@ const REJECTED_USES_TAG = 0xa0;
 const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
 
 /**
- * All blocks, in order. Throws CertificateError for a damaged one. An incomplete one goes to `skipped`, which by
- * default throws, too.
+ * Returns all blocks in order. Throws CertificateError for a malformed block. An incomplete block is reported to
+ * `skipped`, which also throws by default.
  */
 export function readPem(source: PemText, skipped: OnSkipped = fail): readonly PemBlock[] {
   const text = Buffer.from(source).toString("latin1").replaceAll("\0", "");
@@ -95,8 +95,8 @@ export function privateKeyIn(source: PemText): KeyObject {
 }
 
 /**
- * The first public key in a text; else that of its first certificate, or of its private key. Throws CertificateError if
- * it has none.
+ * Returns the first public key in the input, or else derives it from the first certificate or the private key. Throws
+ * CertificateError if there is none.
  */
 export function publicKeyIn(source: PemText): KeyObject {
   const { createPublicKey } = process.getBuiltinModule("node:crypto");
@@ -159,7 +159,7 @@ function isRejectedForServers({ label, der }: PemBlock): boolean {
 }
 
 function certificateOf({ der }: PemBlock): X509Certificate {
-  // Not imported: a client without TLS starts faster.
+  // Loaded lazily, so that a client without TLS starts faster.
   const { X509Certificate } = process.getBuiltinModule("node:crypto");
   try {
     return new X509Certificate(der);

@@ -22,7 +22,7 @@ export interface RevocationList {
   readonly serialNumbers: ReadonlySet<bigint>;
 }
 
-/** The lists in a file: any number in DER or in PEM. Throws CertificateError if it has none, or a damaged one. */
+/** Parses all DER or PEM revocation lists in a file. Throws CertificateError if there is none, or one is malformed. */
 export function revocationListsIn(file: Buffer): readonly RevocationList[] {
   const blocks = readPem(file).filter(({ label }) => label === "X509 CRL");
   try {
@@ -32,7 +32,7 @@ export function revocationListsIn(file: Buffer): readonly RevocationList[] {
   }
 }
 
-/** Whether a list has the certificate's serial number, whichever CA issued either. */
+/** Whether any list contains the certificate's serial number, regardless of the issuer. */
 export function listsSerialNumber(
   lists: readonly RevocationList[],
   { serialNumber }: Pick<Certificate, "serialNumber">,
@@ -41,7 +41,7 @@ export function listsSerialNumber(
 }
 
 /**
- * Whether the certificate's own CA has revoked it. A root can't be revoked: the list with its name is about the
+ * Whether the certificate's issuer has revoked it. A root CA can't be revoked, because its list covers only the
  * certificates that it signed.
  */
 export function isRevokedByIssuer(lists: readonly RevocationList[], certificate: Certificate): boolean {
@@ -55,7 +55,7 @@ export function serialOf(hexadecimal: string): bigint {
   return hexadecimal.startsWith("-") ? -BigInt(`0x${hexadecimal.slice(1)}`) : BigInt(`0x${hexadecimal}`);
 }
 
-/** `cat` joins files in DER, too. */
+/** Parses one or more DER lists, which may have been concatenated with `cat`. */
 function parseLists(bytes: Buffer): readonly RevocationList[] {
   const [first, ...others] = elementsOf(bytes);
   return [first, ...others].map(parseList);

@@ -1,4 +1,4 @@
-// OpenSSL's verdict is an input here, so these tests show what the rules refuse by themselves.
+// OpenSSL's verdict is an input here, so these tests show what our rules reject without OpenSSL.
 // test/etcd/certificates/generated.e2e.test.ts compares with etcd.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
@@ -22,7 +22,7 @@ import { verify } from "./verify.ts";
 
 const parsed = ({ der }: Pick<Issued, "der">): Certificate => parseCertificate(new X509Certificate(der));
 
-/** "trusted", or the problem. OpenSSL has refused the chain. */
+/** Returns "trusted" or the problem, assuming that OpenSSL rejected the chain. */
 function verdictOf([leaf, ...sent]: readonly [Pick<Issued, "der">, ...Issued[]], trusted: readonly Issued[]): string {
   const presented = { certificates: [parsed(leaf), ...sent.map(parsed)], opensslError: "REFUSED" } as const;
   const verdict = verify(presented, trusted.map(parsed), { role: "client", nowMs: Date.now() });
@@ -114,7 +114,7 @@ test("a certificate with a changed byte is not trusted", () => {
       // OpenSSL repairs some encodings outside of the signed part.
       return verdictOf([{ der: changed }], [ca]) === "trusted" && !parsed({ der: changed }).x509.raw.equals(der);
     } catch {
-      return false; // a handshake refuses what it can't parse
+      return false; // the TLS handshake rejects an unparsable certificate
     }
   };
   fc.assert(

@@ -1,7 +1,7 @@
 // Terminal colors. The caller passes in whether to use them; commands decide that with `wantsColors`.
 import { printableLines } from "../../base/index.ts";
 
-/** The meaning of a text. Each has the same color in all commands. */
+/** A semantic text style. Each style has the same color in all commands. */
 export type Style = "good" | "fair" | "bad" | "faint" | "strong" | "remark";
 
 const CODES: Readonly<Record<Style, string>> = {
@@ -18,7 +18,7 @@ const COLOR_CHANGE = new RegExp(`(\u001b\\[(?:0|${Object.values(CODES).join("|")
 /** Colors a text, or returns it unchanged. */
 export type Paint = (style: Style, text: string) => string;
 
-/** The painter for a terminal with colours, or for anything else. */
+/** Returns a function that colors text, or that leaves it unchanged if `colors` is false. */
 export function paintFor({ colors }: { readonly colors: boolean }): Paint {
   return colors ? (style, text) => `\u001b[${CODES[style]}m${text}\u001b[0m` : (_style, text) => text;
 }

@@ -1,4 +1,5 @@
-// Progress of a long command: lines that are redrawn in place on a terminal, and appended now and then anywhere else.
+// Shows the progress of a long-running command. The lines are redrawn in place on a terminal, and appended periodically
+// to any other stream.
 import { printable, printableLines } from "../../base/index.ts";
 import { printableInColor } from "./colors.ts";
 
@@ -44,7 +45,7 @@ export class StatusLines {
     this.#timer = setInterval(() => this.show(render()), this.width === undefined ? APPEND_MS : REDRAW_MS).unref();
   }
 
-  /** Prints text that stays. It may have colors on a terminal. */
+  /** Prints permanent output above the status lines. Colors are kept on a terminal. */
   print(text: string): void {
     this.#erase();
     this.#stream.write(`${this.width === undefined ? printableLines(text) : printableInColor(text)}\n`);

@@ -1,10 +1,10 @@
-// Advice for text that was meant to be YAML.
+// Hints for common YAML syntax errors.
 
 /** Common in text copied from a web page. It looks like a space, but YAML treats it as a letter. */
 export const NO_BREAK_SPACE = "\u00a0";
 export const NO_BREAK_ADVICE = "replace the no-break space (U+00A0) with a space";
 
-/** Advice for the usual ways in which a line fails to be YAML. */
+/** Returns a hint if the line contains a common YAML mistake. */
 export function adviceForLine(line: string): string | undefined {
   if (/^\s*(export\s+)?ETCD_\w+=/.test(line))
     return "it sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";

@@ -1,9 +1,10 @@
-// The conversion of the library's nodes to ours. The library's own turns the key 007 into 7, and forgets the lines.
+// Converts the yaml library's nodes to YamlNode. The library's own conversion turns the key 007 into 7, and discards
+// line numbers.
 import { isAlias, isMap, isNode, isScalar, isSeq, type YAMLMap } from "yaml";
 import { NO_BREAK_ADVICE, NO_BREAK_SPACE } from "./advice.ts";
 import { type YamlEntry, YamlError, type YamlNode, type YamlWarning } from "./yaml-node.ts";
 
-/** Aliases of aliases multiply, so a few lines could stand for more values than a caller can visit. */
+/** Limits alias expansion. Nested aliases grow exponentially, so a few lines could expand to billions of values. */
 const VALUES_MAX = 10_000_000;
 const MERGE_KEY = "<<";
 const STRING_TAG = "tag:yaml.org,2002:str";

@@ -1,4 +1,4 @@
-// The syntax of a YAML file with one mapping: the configuration file, or a file of users.
+// Parses a YAML file that contains one mapping, such as the configuration file or a users file.
 import { Composer, type CST, isMap, isScalar, Lexer, LineCounter, Parser } from "yaml";
 import { readTextFile } from "../text-file.ts";
 import { adviceForLine } from "./advice.ts";
@@ -10,17 +10,14 @@ const YAML_BYTES_MAX = 16_000_000;
 const DEPTH_MAX = 100;
 
 interface YamlFile {
-  /** Only the last entry of a repeated key, as in etcd. */
+  /** If a key is repeated, only its last entry is kept, as in etcd. */
   readonly entries: readonly YamlEntry[];
   readonly warnings: readonly YamlWarning[];
 }
 
-/**
- * The entries of a file with one document, not counting empty ones. Throws YamlError, or InputError if it can't be
- * read.
- */
+/** Reads a file with at most one non-empty YAML document. Throws YamlError, or InputError if the file can't be read. */
 export function readYamlFile(file: string): YamlFile {
-  // The library takes a lone CR for a part of the line.
+  // The library does not treat a bare CR as a line ending.
   const text = readTextFile(file, { bytesMax: YAML_BYTES_MAX, requiresEnd: true }).replaceAll("\r", "\n");
   const lines = new LineCounter();
   const lineAt = (offset: number): number => lines.linePos(offset).line;

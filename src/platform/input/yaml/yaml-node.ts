@@ -31,7 +31,7 @@ export interface YamlEntry {
 export interface YamlWarning {
   readonly line: number;
   readonly problem: string;
-  /** What the reader made of it. */
+  /** How the reader handled the problem. */
   readonly effect: string;
 }
 

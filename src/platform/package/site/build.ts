@@ -1,4 +1,4 @@
-// Builds the pages on demand. Only a clone needs this: the package ships them.
+// Builds the web pages on demand. Only a git clone needs this, because the npm package includes the built pages.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -13,6 +13,6 @@ export async function buildSiteIfStale(): Promise<void> {
   if (!existsSync(SCRIPT)) return;
   const child = spawn(process.execPath, [SCRIPT, "--if-stale"], { stdio: ["ignore", "ignore", "pipe"] });
   const [[status, signal], messages] = await Promise.all([once(child, "exit"), text(child.stderr)]);
-  // Ctrl-C reaches this process too, which needs no second message.
+  // Ctrl-C also interrupts this process, so it is not reported as a build failure.
   if (status !== 0 && signal !== "SIGINT") throw new Error(messages.trim() || `the build was killed by ${signal}`);
 }

@@ -4,7 +4,7 @@ import path from "node:path";
 import { getSystemErrorMessage } from "node:util";
 import { PACKAGE_ROOT } from "../index.ts";
 
-/** It has no subdirectories. */
+/** The directory of the built pages. It has no subdirectories. */
 export const SITE_DIRECTORY = path.join(PACKAGE_ROOT, "dist", "site");
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -20,7 +20,7 @@ const CONTENT_SECURITY_POLICY = [
   "style-src 'self'",
   "font-src data:", // fonts are inside the style sheet
   "img-src 'self' data:",
-  "connect-src 'self' blob:", // the cluster page passes a trace to the viewer as a blob
+  "connect-src 'self' blob:", // the web UI passes a trace to the viewer as a blob
   "worker-src blob:", // workers are text inside the page's script
   "base-uri 'none'",
   "form-action 'none'",
@@ -33,15 +33,15 @@ export interface SiteFile {
   readonly body: Buffer;
 }
 
-/** A response of node:http, or of a member's own HTTP/2. */
+/** A response object from node:http or from Keelson's HTTP/2 server. */
 interface SiteResponse {
   writeHead(status: number, headers: Record<string, string | number>): unknown;
   end(body?: Buffer): unknown;
 }
 
 /**
- * Undefined: the site has no such file, or is not built yet. Rejects with an Error of one line if an existing file
- * can't be read.
+ * Reads a file of the site. Returns undefined if the file does not exist or the site has not been built. Rejects with a
+ * one-line error if the file can't be read.
  */
 export async function readSiteFile(name: string, directory = SITE_DIRECTORY): Promise<SiteFile | undefined> {
   const type = TYPES[path.extname(name)];
@@ -70,7 +70,7 @@ export function siteHeaders(type: string, length: number): Record<string, string
   };
 }
 
-/** Answers a GET or HEAD. */
+/** Responds to a GET or HEAD request with the file. */
 export function sendSiteFile(
   { method }: { readonly method?: string | undefined },
   response: SiteResponse,
