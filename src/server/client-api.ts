@@ -74,8 +74,8 @@ export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Prom
 }
 
 /**
- * The services on the client ports, and the endpoints on them and on --listen-metrics-urls. It exists before its member
- * does, so that probes are answered during the start. Calls wait for `serve`.
+ * Serves the API on the client ports, and the HTTP endpoints on the client and metrics ports. It is created before the
+ * member, so that health probes get a response during startup. API calls wait until `serve` is called.
  */
 class ClientApi {
   readonly #parts: ApiParts;
@@ -146,9 +146,7 @@ class ClientApi {
     this.#server.delayHandshakes();
   }
 
-  /**
-   * Sets the step of the start that the probes report. If it `isLong`, calls are refused with it instead of waiting.
-   */
+  /** Sets the startup step that health probes report. If `isLong` is set, calls are rejected instead of waiting. */
   reportStep(step: string, { isLong }: { readonly isLong: boolean }): void {
     this.#starting = { startupReason: `${STARTING}: ${step}` };
     if (isLong) this.#server.refuse(this.#starting.startupReason);
@@ -221,7 +219,7 @@ const CLIENTS_FULL =
   "too many client connections: refusing new ones. To allow more, raise the open file limit (ulimit -n)";
 const METRICS_FULL = "too many connections to --listen-metrics-urls: refusing new ones";
 
-/** Counts every refusal. The log gets one line each time the limit is reached. */
+/** Counts every refused connection, and logs once each time the limit is reached. */
 function reportRefusals(message: string, { log, monitoring }: ApiParts): RefusalReport {
   return ({ isFirst, connectionsMax }) => {
     monitoring.metrics.refusedConnections.inc();
@@ -229,7 +227,7 @@ function reportRefusals(message: string, { log, monitoring }: ApiParts): Refusal
   };
 }
 
-/** The names by which this member expects to be called. */
+/** Returns the host names that clients are expected to use for this member. */
 function ownHosts({ listenClientUrls, advertiseClientUrls }: ServerConfig): readonly string[] {
   return [...listenClientUrls.map(({ host }) => host), ...advertiseClientUrls.map(hostIn)];
 }

@@ -1,5 +1,4 @@
-// The observer of a member in a process. It feeds the Prometheus metrics, and the history and trace of the cluster
-// page.
+// Observes a running member, and updates the Prometheus metrics and the web UI's activity history and trace.
 
 import { CLUSTER_VERSION, ETCD_VERSION, type Method } from "../db/api/index.ts";
 import { idText, type MemberObserver, type ReplicatedMember } from "../db/member/index.ts";
@@ -23,7 +22,7 @@ export interface MonitoringOptions {
   readonly version: string;
   /** Log lines dropped since the start. */
   readonly droppedLogLines: () => number;
-  /** One for all members that the process runs in turn. */
+  /** Shared across restarts of the member within this process. */
   readonly repairs: Repairs;
 }
 
@@ -31,7 +30,7 @@ type PeerStates = Pick<Peers, "statistics" | "activeForMs"> & { readonly hasRiva
 
 const NO_PEERS: PeerStates = { statistics: () => new Map(), activeForMs: () => undefined };
 
-/** A member that has finished starting, with the state of its page. */
+/** A member that has finished starting, with the state of its web UI. */
 interface Observed {
   readonly member: ReplicatedMember;
   readonly peers: PeerStates;
@@ -40,7 +39,7 @@ interface Observed {
   readonly view: ClusterView;
 }
 
-/** It exists before its member, so that /metrics is served during the start. */
+/** Created before the member, so that /metrics is available during startup. */
 export class Monitoring {
   readonly metrics: MemberMetrics;
   /** For startMember. */
@@ -84,7 +83,7 @@ export class Monitoring {
     return this.#observed?.view;
   }
 
-  /** The start has reached another step. */
+  /** Called when startup reaches a new step. */
   stepped({ isLong, cause }: StepState): void {
     this.#waitCause = isLong ? cause : undefined;
   }

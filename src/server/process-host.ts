@@ -1,4 +1,4 @@
-// The host of this process's one member: Node's clock, the bcrypt threads, and the share of libuv's pool.
+// The process-wide resources that the API server uses: the system clock, the bcrypt threads, and libuv's thread pool.
 import { systemClock } from "../db/adapters/index.ts";
 import { createApiHost } from "../db/api/index.ts";
 

@@ -1,5 +1,5 @@
-// The server of a member whose disk is full. The member can't write its log, so it serves only reads, and takes no part
-// in its cluster until there is room.
+// Runs a read-only member when the disk is full. The member can't write its log, so it does not participate in its
+// cluster until disk space is available again.
 
 import { systemClock } from "../db/adapters/index.ts";
 import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";

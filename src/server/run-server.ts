@@ -1,4 +1,4 @@
-// The life of a server process: it runs a member until a signal or a fatal error, and returns the exit status.
+// The main function of a server process: runs a member until a signal or a fatal error, and returns the exit status.
 
 import nodeModule from "node:module";
 import { stackOf } from "../base/index.ts";
@@ -23,14 +23,14 @@ export interface RunOptions extends Pick<StartOptions, "isSharedWithOlderRelease
   /** The version of this program. */
   readonly version: string;
   readonly events: ServerEvents;
-  /** Resolves when the process that started this one has ended: this one then stops as after a signal. */
+  /** Resolves when the parent process has exited. The member then shuts down as it would on SIGTERM. */
   readonly ownerGone: Promise<void>;
-  /** The member is part of its owner's program, which handles the signals. See also `startEmbeddedServer`. */
+  /** Whether the member is embedded in an application, which handles signals. See also `startEmbeddedServer`. */
   readonly isEmbedded?: boolean;
   readonly logReader?: LogReader | undefined;
 }
 
-/** Enough for a shutdown whose transfer of leadership times out. */
+/** How long to wait for a previous member to shut down. This covers a leadership transfer that times out. */
 const PREDECESSOR_MS = 2000;
 
 /**
@@ -69,9 +69,9 @@ async function startOwnServer(config: ServerConfig, options: StartOptions): Prom
 }
 
 /**
- * A program that is restarted right after `kill -9` may find its previous member still shutting down, so the start
- * waits for that. In a cluster, a full disk is an error: a member that only serves reads never becomes ready there, and
- * its program would wait forever.
+ * Starts an embedded member. An application that restarts right after `kill -9` may find its previous member still
+ * shutting down, so this waits for the directory lock. In a multi-member cluster, a full disk is an error, because a
+ * read-only member never becomes ready and the application would wait forever.
  */
 async function startEmbeddedServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
   const layout = dataLayout(config);
@@ -122,7 +122,7 @@ async function run(
     log.info("stopped during startup");
     return "stopped";
   }
-  // Now, because cached code is valid only under V8's flags of a start, and the next start may follow a crash.
+  // Save the code cache now: it is valid only with V8's startup flags, and the process may not exit cleanly.
   import.meta.saveCode?.();
   nodeModule.flushCompileCache?.(); // Deno has none
   configureV8();

@@ -1,4 +1,4 @@
-// The warnings about addresses and joining, for the settings that people write.
+// Tests the startup warnings about addresses and joining, using typical configurations.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadConfig, type ServerConfig } from "./config/server-config.ts";

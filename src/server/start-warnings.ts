@@ -21,7 +21,7 @@ export interface RecordedCluster {
   /** The peer URLs of this member, and of all others. */
   readonly ownUrls: readonly string[];
   readonly otherUrls: readonly string[];
-  /** The cluster began with this member, and has no other now. */
+  /** Whether the cluster was bootstrapped with only this member, and has no other member now. */
   readonly beganAndIsAlone: boolean;
 }
 
@@ -77,7 +77,8 @@ function missingJoinFlags(config: ServerConfig): readonly string[] {
 }
 
 /**
- * The second attempt after such a start: the flags are right, but the directory holds the cluster of the first attempt.
+ * Warns about a retry after `missingJoinFlags`: the flags are now correct, but the data directory contains the cluster
+ * that the first attempt created.
  */
 function ignoredJoinFlags(config: ServerConfig): readonly string[] {
   // With `auto`, the other members join this one.

@@ -7,14 +7,14 @@ import { ServerConfigError } from "../config/config-error.ts";
 const CHUNK_BYTES = 1 << 20;
 /** A backup ends with the SHA-256 of everything before it. */
 const HASH_BYTES = 32;
-/** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
+/** A bbolt file consists of whole pages, so 32 extra bytes must be a hash. etcd uses the same rule. */
 const PAGE_BYTES_MIN = 512;
 
 export interface BackupFile {
-  /** Its name in messages. */
+  /** The file name, for messages. */
   readonly file: string;
   readonly descriptor: number;
-  /** Without the hash at the end of a backup. */
+  /** The file size, excluding the trailing hash. */
   readonly totalBytes: number;
 }
 
@@ -81,7 +81,7 @@ export function hashOf({ descriptor, totalBytes }: BackupFile, progress?: Progre
   return hash.digest();
 }
 
-/** Fewer than `length` bytes at the end of the file. */
+/** Reads `length` bytes at offset `at`, or fewer if the file ends first. */
 export function readAt(
   descriptor: number,
   { at, length }: { readonly at: number; readonly length: number },

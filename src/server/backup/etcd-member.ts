@@ -1,5 +1,5 @@
-// The files of a stopped etcd member, for reading. Keelson takes only etcd's store, and never applies etcd's log. So
-// the log is read to find out who the members are, and whether the store is complete.
+// Read-only access to the files of a stopped etcd member. Keelson imports only etcd's store, and never replays etcd's
+// WAL. The WAL is read to determine the cluster membership, and to check that the store is complete.
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, statSync } from "node:fs";
 import path from "node:path";
@@ -27,35 +27,35 @@ export interface EtcdDirectories {
 }
 
 interface OpenOptions {
-  /** Makes the error for files that can't be used. */
+  /** Creates the error that is thrown if the files are unusable. */
   readonly refuse: (why: string) => Error;
-  /** What to do if there is no log. */
+  /** The advice to give if the WAL is missing. */
   readonly withoutLog: string;
 }
 
 export const IN_USE_BY_ETCD = "etcd is running with it; stop etcd with SIGTERM";
 export const GIVE_WAL_DIR = "give the --wal-dir that etcd used";
 
-/** Where etcd has its files, with the same --data-dir and --wal-dir. */
+/** Returns the directories that etcd uses for the same --data-dir and --wal-dir. */
 export function etcdDirectoriesOf({ member, wal }: { readonly member: string; readonly wal: string }): EtcdDirectories {
   return { snap: path.join(member, "snap"), wal };
 }
 
-/** The store of etcd in its directory `snap`. */
+/** Returns the path of etcd's store file in its `snap` directory. */
 export function etcdStoreIn(snap: string): string {
   return path.join(snap, "db");
 }
 
-/** Whether a running etcd has this log. It locks the newest segment for as long as it runs. */
+/** Whether a running etcd is using this WAL directory. etcd keeps the newest segment locked while it runs. */
 export function isEtcdRunning(wal: string): boolean {
   return etcdSegments(wal).some(isFileLocked);
 }
 
-/** The constructor and all methods throw the error of `refuse`, also for damaged files. They change no file. */
+/** A stopped etcd member. All failures, including corrupt files, are reported through `refuse`. No file is modified. */
 export class EtcdMember implements Disposable {
   readonly backup: BackupFile;
   readonly memberId: bigint;
-  /** The members of its cluster. */
+  /** The peer URLs of all cluster members, by member ID. */
   readonly peerUrls: ReadonlyMap<bigint, readonly string[]>;
   readonly tail: Tail;
   readonly #snap: string;
@@ -112,7 +112,9 @@ export class EtcdMember implements Disposable {
     return this.#reading(() => revisionIn(this.#store));
   }
 
-  /** Equal for all members that were restored from one backup, though their files may differ. */
+  /**
+   * Hashes the keys and leases. Members restored from the same backup have equal hashes, even if their files differ.
+   */
   contentHash(): string {
     return this.#reading(() => {
       const hash = createHash("sha256");
@@ -162,8 +164,9 @@ function appliedIndexOf(store: BoltFile): number {
 }
 
 /**
- * The membership that the log's changes build on; undefined if the log has them all. The store is asked only if no
- * snapshot reaches the log, because it may also list members of earlier clusters.
+ * Returns the membership to which the log's configuration changes apply, or undefined if the log contains every change.
+ * The store may also list members of earlier clusters, so it is used only if there is a gap between the snapshot and
+ * the log.
  */
 function baseMembership(
   log: EtcdLog,

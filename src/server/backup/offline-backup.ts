@@ -1,4 +1,4 @@
-// The backup of a stopped member. It only reads the data directory.
+// Creates a backup of a stopped member without modifying its data directory.
 
 import { messageOf } from "../../base/index.ts";
 import { type EngineDirectory, systemClock } from "../../db/adapters/index.ts";
@@ -16,20 +16,20 @@ import { readLog, readNotes, readStores } from "../storage/read-only-files.ts";
 export interface OfflineBackup extends Backup {
   readonly revision: number;
   readonly keys: number;
-  /** The last entry of the log that it has applied. The term is 0 without a log. */
+  /** The term and index of the last log entry included in the backup. The term is 0 if the log is unreadable. */
   readonly term: number;
   readonly index: number;
-  /** Why the log couldn't be read. The last writes, of about a second, are then missing. */
+  /** Set if the log could not be read. The backup then lacks about the last second of writes. */
   readonly logError: string | undefined;
   /** Defined if an entry of the log can't be applied. The backup has everything before it. */
   readonly unapplied: UnappliedEntries | undefined;
 }
 
-/** The end of a log, by the indexes of its first and last entry. */
+/** The range of log indexes that could not be applied. */
 interface UnappliedEntries {
   readonly from: number;
   readonly to: number;
-  /** Why the first one can't be applied. */
+  /** Why the first of these entries could not be applied. */
   readonly reason: string;
 }
 
@@ -78,7 +78,7 @@ async function readBackup<Result>(
   }
 }
 
-/** Applies and commits the whole log, or returns the entries that are left. */
+/** Applies and commits the whole log. If that fails, returns the range of unapplied entries. */
 function tryReplay(replica: Replica): UnappliedEntries | undefined {
   const storedIndex = replica.appliedIndex;
   try {
@@ -103,7 +103,10 @@ function backupOf(
   return { ...backup, revision: store.revision, keys: store.liveKeys, index: store.appliedIndex };
 }
 
-/** Without the log it isn't known which store is in use. A store that was still being received has applied less. */
+/**
+ * Returns the store with the highest applied index, because only the log records which store is current. A partially
+ * received snapshot has a lower index.
+ */
 function newestStore(engines: EngineDirectory): Store {
   const stores = engines.list().map((name) => new Store(engines.open(name)));
   const [store] = stores.sort((a, b) => b.appliedIndex - a.appliedIndex);

@@ -14,17 +14,17 @@ export interface EtcdEntry {
 
 export interface EtcdLog {
   readonly memberId: bigint;
-  /** In the order of the log, whose beginning may be compacted. */
+  /** Returns the entries in log order. The start of the log may have been compacted. */
   entries(): Iterable<EtcdEntry>;
-  /** Undefined: the log has no entries. */
+  /** The index of the first entry, or undefined if the log is empty. */
   readonly firstIndex: number | undefined;
-  /** That of its newest snapshot record. etcd writes it there from 3.5 on. */
+  /** The membership in the newest snapshot record. Only etcd 3.5 and later store it there. */
   readonly membership: EtcdMembership | undefined;
   /** The last entry of its newest snapshot; zeros if there is none. */
   readonly snapshot: { readonly term: number; readonly index: number };
-  /** It may be outdated unless the log `wasClosed`. */
+  /** The commit index, which may be stale unless `wasClosed` is true. */
   readonly commitIndex: number;
-  /** etcd shut down cleanly. It then deletes the empty file that it keeps ready for the next segment. */
+  /** Whether etcd shut down cleanly, in which case it has deleted its preallocated next segment. */
   readonly wasClosed: boolean;
 }
 
@@ -33,7 +33,7 @@ const [METADATA, ENTRY, STATE, CHECKSUM, SNAPSHOT] = [1, 2, 3, 4, 5];
 const SEGMENT = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const NEXT_SEGMENTS = ["0.tmp", "1.tmp"];
 
-/** Whether a file of this name belongs to etcd's log. Those of Keelson's log have one number in their names. */
+/** Whether a file belongs to etcd's WAL. etcd's segment names contain two numbers, and Keelson's contain one. */
 export function isOfEtcdLog(name: string): boolean {
   return SEGMENT.test(name) || NEXT_SEGMENTS.includes(name);
 }
@@ -44,7 +44,7 @@ export function etcdSegments(directory: string): readonly string[] {
   return files.sort().map((name) => path.join(directory, name));
 }
 
-/** Undefined: there is no log. Throws AssertionError if a record is damaged. */
+/** Reads etcd's WAL, or returns undefined if there is none. Throws AssertionError if a record is corrupt. */
 export function readEtcdLog(directory: string): EtcdLog | undefined {
   const segments = etcdSegments(directory);
   let memberId: bigint | undefined;
@@ -98,16 +98,13 @@ interface EtcdRecord {
   readonly data: Uint8Array;
 }
 
-/**
- * The whole records of all segments. A segment ends at the first byte that was never written, or at a record that was
- * cut by a crash.
- */
+/** Yields the complete records of all segments. A segment ends at unwritten space or at a torn record. */
 function* recordsOf(segments: readonly string[]): Generator<EtcdRecord, void, undefined> {
   let checksum = 0;
   for (const segment of segments) {
     const bytes = readFileSync(segment);
     for (let at = 0; at + 8 <= bytes.length; ) {
-      // The highest byte holds the number of bytes that fill the record up to a multiple of 8.
+      // The highest byte of the length field gives the padding that aligns the record to 8 bytes.
       const length = bytes.readUIntLE(at, 6);
       const padding = (bytes[at + 7] ?? 0) & 7;
       const start = at + 8;
@@ -173,7 +170,7 @@ function readSnapFile(directory: string): EtcdMembership | undefined {
   return { index, members };
 }
 
-/** Voters and learners, of both configurations while they change. */
+/** Returns the voters and learners, including both halves of a joint configuration. */
 function membersIn(configuration: Uint8Array): readonly bigint[] {
   const fields = new MessageReader(configuration);
   const members = new Set<bigint>();

@@ -9,9 +9,9 @@ import { MessageReader } from "../../base/index.ts";
 import type { BoltFile } from "../../db/mvcc/index.ts";
 import { type EtcdLog, int64In } from "./restore-etcd-log.ts";
 
-/** The numbers of etcd's requests in its log. */
+/** The protobuf field numbers of the request types in etcd's log entries. */
 const REQUEST = { v2: 2, put: 4, deleteRange: 5, txn: 6, leaseGrant: 8, leaseRevoke: 9 } as const;
-/** Users and roles, without the requests that only read. */
+/** Whether a request type modifies users or roles. */
 const isAuthChange = (number: number): boolean =>
   number >= 1000 && number < 1300 && ![1012, 1013, 1102, 1106, 1107, 1202].includes(number);
 
@@ -19,20 +19,20 @@ interface TailOptions {
   readonly store: BoltFile;
   /** The index of the last request that the store is certain to have applied. */
   readonly appliedIndex: number;
-  /** The only member commits every entry of its log when it starts again. */
+  /** Whether the cluster has a single member, which commits its whole log when it restarts. */
   readonly isAlone: boolean;
 }
 
 /** The end of a log, which the store may not have applied. */
 export class Tail {
-  /** The directory was used since it was restored. */
+  /** Whether the log contains requests, which means that etcd has run since the directory was restored. */
   readonly hasRequests: boolean = false;
   /** The store may lack a change of keys, leases or users. */
   readonly isUnapplied: boolean;
   /** The last entry that may be committed. */
   readonly last: { readonly term: number; readonly index: number };
   #hasChanges = false;
-  /** Whether each lease exists in the end. etcd 3.4 doesn't raise the applied index with them. */
+  /** Whether each lease exists after the last entry. etcd 3.4 does not advance the applied index for lease requests. */
   readonly #leases = new Map<bigint, boolean>();
 
   constructor(log: EtcdLog, { store, appliedIndex, isAlone }: TailOptions) {
@@ -54,7 +54,7 @@ export class Tail {
   #add(request: Uint8Array): void {
     const fields = new MessageReader(request);
     for (let field = fields.next(); field !== 0; field = fields.next()) {
-      if (field === REQUEST.v2) return; // also a request of the v2 API itself, whose method it is
+      if (field === REQUEST.v2) return; // also matches a plain v2 request, where this field is the method
       if (field === REQUEST.leaseGrant) this.#leases.set(int64In(fields.bytes(), 2), true);
       else if (field === REQUEST.leaseRevoke) this.#leases.set(int64In(fields.bytes(), 1), false);
       else {

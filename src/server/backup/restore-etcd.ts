@@ -1,8 +1,9 @@
-// The import of an etcd member's data directory: one made by `etcdctl snapshot restore`, or that of a single member
-// after a clean shutdown.
+// Imports an etcd data directory that was created by `etcdctl snapshot restore`, or that belongs to a cleanly stopped
+// single-member cluster.
 //
-// Keelson's files go beside etcd's, under other names. The identity file decides whose directory it is: after a crash
-// without it, the next start begins again. With it, etcd's files are outdated, and are moved aside (retire-etcd.ts).
+// Keelson's files are created next to etcd's, under different names. Writing the identity file commits the import:
+// after an earlier crash, the next startup repeats the import. Once that file exists, etcd's files are obsolete, and
+// are moved out of the way (retire-etcd.ts).
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
@@ -47,9 +48,9 @@ interface ImportOptions {
 }
 
 /**
- * Imports the directory if it is etcd's, and then keeps etcd out of it. The caller has locked it. Throws
- * ServerConfigError if etcd is running, if the store may lack writes, or if the member belongs to a cluster that has
- * run: then its members must be restored.
+ * Imports the directory if it contains etcd data, and then prevents etcd from using it. The caller must hold the
+ * directory lock. Throws ServerConfigError if etcd is running, if the store may lack writes, or if the member belongs
+ * to a multi-member cluster that has already run, whose members must be restored instead.
  */
 export async function importEtcdData(config: ServerConfig, options: ImportOptions): Promise<void> {
   const { layout, log } = options;
@@ -64,7 +65,7 @@ export async function importEtcdData(config: ServerConfig, options: ImportOption
   retireEtcdFiles(layout, log);
 }
 
-/** Gives the directory Keelson's files, beside etcd's. */
+/** Copies etcd's store into new Keelson files in the same directory. */
 async function copyStore(
   { dataDir }: ServerConfig,
   { layout, ask }: ImportOptions,
@@ -81,7 +82,7 @@ async function copyStore(
     const { revision, keys } = await fillDirectory(layout, { identity, backup: etcd.backup, options: {}, logBytes });
     blockEtcd(layout);
     etcd.requireUnchanged();
-    MemberRecord.create(layout.identity, identity); // last: without it the directory is still etcd's
+    MemberRecord.create(layout.identity, identity); // written last, because it commits the import
     return { member: idText(identity.memberId), revision, keys };
   } catch (error) {
     if (existsSync(layout.identity)) throw error;

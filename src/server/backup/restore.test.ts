@@ -30,7 +30,7 @@ function config(directory: string, name: keyof typeof PEERS): ServerConfig {
   return loadConfig([...own, cluster, `--initial-advertise-peer-urls=${PEERS[name]}`], {}).config;
 }
 
-/** Restores `backup` as member `name`, in place of what it was before. */
+/** Restores `backup` as member `name`, replacing that member's data directory. */
 function restore(directory: string, name: keyof typeof PEERS, backup: Buffer, options?: RestoreOptions) {
   const file = path.join(directory, "backup.db");
   writeFileSync(file, backup);

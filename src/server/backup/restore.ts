@@ -1,4 +1,5 @@
-// The restore of a backup, or of a stopped etcd member, into the data directory of an initial member of a new cluster.
+// Restores a backup, or the data of a stopped etcd member, into the data directory of an initial member of a new
+// cluster.
 
 import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
@@ -46,7 +47,7 @@ import { leaveNote, removeNote } from "./retire-etcd.ts";
 import { openEtcdSource } from "./stopped-member.ts";
 
 const FIRST_SEGMENT_BYTES = 16 * 1024 * 1024;
-/** Marks the files of a restore that was killed, which the next one may delete. It holds the log's directory. */
+/** Marks an unfinished restore, whose files the next restore may delete. It contains the path of the WAL directory. */
 const UNFINISHED_FILE = "restoring";
 
 export interface Restored {
@@ -69,15 +70,15 @@ export interface RestoreOptions {
 interface RestoreSource extends BackupFile {
   /** SHA-256 over `totalBytes`, if it has already been computed. */
   readonly hash?: Buffer;
-  /** Defined if the file is the store of this member. */
+  /** Set if the source is the store of a stopped etcd member. */
   readonly etcd?: EtcdMember;
 }
 
 /**
- * Fills the data directory that `config` names, which must be new, from `source`: a backup, Keelson's or etcd's, or the
- * directory of a stopped etcd member. Restore every first member of the new cluster from the same source with the same
- * options. Throws ServerConfigError if a directory is in use, or if the source is damaged or incomplete; the data
- * directory then has no member.
+ * Restores `source` into the new data directory given by `config`. The source is a Keelson or etcd backup, or the
+ * directory of a stopped etcd member. Restore every initial member of the new cluster from the same source with the
+ * same options. Throws ServerConfigError if a directory is in use, or if the source is corrupt or incomplete. No member
+ * is created in that case.
  */
 export async function restoreSnapshot(
   source: string,
@@ -127,7 +128,7 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
         backup.etcd.requireUnchanged();
         leaveNote(layout);
       }
-      MemberRecord.create(layout.identity, identity); // last: without it the directory holds no member
+      MemberRecord.create(layout.identity, identity); // written last, because it commits the restore
       rmSync(mark);
       return { identity, revision, keys };
     } catch (error) {
@@ -139,7 +140,7 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
   }
 }
 
-/** For a start that has locked the directory. Throws ServerConfigError if a restore was killed before its end. */
+/** Throws ServerConfigError if a restore was interrupted. Called at startup, with the directory lock held. */
 export function requireFinishedRestore({ member, identity }: DataLayout): void {
   const mark = path.join(member, UNFINISHED_FILE);
   if (!existsSync(mark)) return;
@@ -148,7 +149,7 @@ export function requireFinishedRestore({ member, identity }: DataLayout): void {
   rmSync(mark);
 }
 
-/** Throws ServerConfigError if a running member reports that the restored member has been in its cluster. */
+/** Throws ServerConfigError if a running peer reports that the member being restored has already started before. */
 async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Promise<void> {
   const security = await Security.open(config, pino({ enabled: false }));
   try {
@@ -195,7 +196,7 @@ export async function fillDirectory(
     await closeEngines(); // the log may refer only to a durable store
     await disk.perform(repairs);
     if (log !== undefined) await disk.perform(log);
-    // The leader then ends the keys that are overdue by this clock, through the log.
+    // The leader later uses this clock to expire overdue keys through the Raft log.
     if (time !== undefined)
       await replaceFile(path.join(layout.member, CLOCK_NOTE), restoredClockNote(time, Date.now()));
     return { revision: store.revision, keys: store.liveKeys };
@@ -252,8 +253,8 @@ function openStore(engine: DiskEngine, file: string): Store {
 }
 
 /**
- * The origin of the backup in `file`, without a check of its hash. "unknown": it records none. "damaged": it isn't a
- * backup. Throws ServerConfigError if it can't be opened.
+ * Reads the origin recorded in a backup, without verifying the checksum. Returns "unknown" if no origin is recorded,
+ * and "damaged" if the file is not a valid backup. Throws ServerConfigError if the file can't be opened.
  */
 export function readOrigin(file: string): BackupOrigin | "unknown" | "damaged" {
   const descriptor = openFile(file);
@@ -277,7 +278,7 @@ function openEtcdStore(directory: string): RestoreSource {
   return { ...etcd.backup, hash: hashOf(etcd.backup), etcd };
 }
 
-/** The directory itself may be a mount point. */
+/** Deletes the data in a directory, but not the directory itself, which may be a mount point. */
 function emptyDirectory(directory: string): void {
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory).filter(isData))

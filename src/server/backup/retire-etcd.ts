@@ -1,12 +1,12 @@
-// The measures that keep etcd out of a directory that has become Keelson's. etcd would serve its outdated files, and a
-// job that copies member/snap/db would back them up forever. Nothing is deleted.
+// Prevents etcd from using a directory that was migrated to Keelson. Otherwise etcd would serve stale data, and a job
+// that copies member/snap/db would keep backing up that data. Nothing is deleted.
 //
-// Moving the files aside isn't enough, because etcd would begin an empty cluster. So member/snap becomes a text file,
-// the note: etcd exits if it can't create that directory, and no path below it exists.
+// Moving etcd's files is not enough, because etcd would then bootstrap an empty cluster. So member/snap is replaced
+// with a text file (NOTE). etcd exits if it can't create that directory, and member/snap/db no longer exists.
 //
-// That takes several steps, and between them etcd might start with only some of its files. So a single step blocks it
-// first: etcd tests whether it can write to `member` by creating the file .touch, and a directory of that name fails
-// the test. After a crash that directory also tells the next start to finish the steps.
+// This takes several steps, and etcd must not start between them with only some of its files. So one atomic step blocks
+// etcd first. etcd checks that `member` is writable by creating the file .touch, and a directory of that name makes the
+// check fail. After a crash, that directory also tells Keelson to finish the remaining steps at startup.
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { isSystemError } from "../../base/index.ts";
@@ -67,7 +67,7 @@ export function removeNote(layout: DataLayout): void {
   if (!isDirectory(snap)) rmSync(snap, { force: true });
 }
 
-/** Returns where the log is now; undefined if there was none to move. */
+/** Moves etcd's WAL, and returns its new location, or undefined if there was nothing to move. */
 function moveLog(layout: DataLayout): string | undefined {
   const names = etcdLogIn(layout);
   if (names.length === 0) return undefined;
@@ -78,7 +78,7 @@ function moveLog(layout: DataLayout): string | undefined {
   return aside;
 }
 
-/** As `moveLog`. An etcd that was blocked may still have created member/snap again, so the name may be taken. */
+/** Like `moveLog`, for the store. The target name may be taken, because a blocked etcd can recreate member/snap. */
 function moveStore(layout: DataLayout): string | undefined {
   const { snap } = etcdDirectoriesOf(layout);
   if (!isDirectory(snap)) return undefined;
@@ -88,7 +88,10 @@ function moveStore(layout: DataLayout): string | undefined {
   return aside;
 }
 
-/** The files of etcd's log beside Keelson's. If they are alone, --wal-dir is wrong, and they aren't ours to move. */
+/**
+ * Returns the names of etcd's WAL files. Returns none if the directory has no Keelson files, because --wal-dir then
+ * points to the wrong directory.
+ */
 function etcdLogIn({ wal }: DataLayout): readonly string[] {
   const names = isDirectory(wal) ? readdirSync(wal).filter(isData) : [];
   return names.every(isOfEtcdLog) ? [] : names.filter(isOfEtcdLog);

@@ -1,4 +1,4 @@
-// The directory of a stopped member as the source of a migration, and how far its data reaches.
+// Opens a stopped member's data directory as the source of a migration, and reports how recent its data is.
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -7,9 +7,7 @@ import { dataLayout } from "../identity/index.ts";
 import { EtcdMember, etcdDirectoriesOf, etcdStoreIn, GIVE_WAL_DIR } from "./etcd-member.ts";
 import { withOfflineBackup } from "./offline-backup.ts";
 
-/**
- * Of the members of one cluster, the newest has the highest term, then the highest revision, then the highest index.
- */
+/** How recent a member's data is. To find the most recent member, compare by term, then revision, then index. */
 export interface MemberPosition {
   /** Term and index of the last entry of the log that the data includes. */
   readonly term: number;
@@ -38,16 +36,14 @@ export async function readPosition(config: ServerConfig): Promise<MemberPosition
   return { ...etcd.tail.last, revision: etcd.revision() };
 }
 
-/**
- * Whether `directory` is the data directory of a member, Keelson's or etcd's, or its folder `member` under any name.
- */
+/** Whether `directory` is a Keelson or etcd data directory, or its (possibly renamed) `member` subdirectory. */
 export function holdsMember(directory: string): boolean {
   return etcdMemberIn(directory) !== undefined || isOfKeelson(directory);
 }
 
 /**
- * Opens the stopped etcd member in a directory that `holdsMember`. Throws the error of `refuse` if it is running, if
- * its store lacks entries of its log, or if it is Keelson's: any files of etcd in it are then outdated.
+ * Opens the stopped etcd member in `directory`. Throws the result of `refuse` if etcd is running, if the store lacks
+ * log entries, or if the directory belongs to Keelson, in which case any etcd files in it are stale.
  */
 export function openEtcdSource(directory: string, refuse: (why: string) => Error): EtcdMember {
   if (isOfKeelson(directory))
@@ -78,7 +74,7 @@ function isOfKeelson(directory: string): boolean {
   return foldersOf(directory).some((member) => existsSync(path.join(member, path.basename(identity))));
 }
 
-/** Where the folder `member` may be. */
+/** Returns the possible locations of the `member` directory. */
 function foldersOf(directory: string): readonly string[] {
   return [path.join(directory, "member"), directory];
 }

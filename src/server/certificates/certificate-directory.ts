@@ -16,7 +16,7 @@ export function authorityFiles(directory: string): CredentialFiles {
   return credentialFilesIn(directory, "ca");
 }
 
-/** A certificate, and the key beside it. */
+/** Returns the paths of a certificate and of the .key file with the same base name. */
 export function filesBeside(certFile: string): CredentialFiles {
   const { dir, name } = path.parse(certFile);
   return { certFile, keyFile: path.join(dir, `${name}.key`) };
@@ -28,7 +28,7 @@ export function readCredentials({ certFile, keyFile }: CredentialFiles): Certifi
 }
 
 /**
- * One character per byte, for the PEM reader, which knows the encodings. Throws ServerConfigError if the file cannot be
+ * Reads a file as Latin-1, which preserves its bytes for the PEM parser. Throws ServerConfigError if the file cannot be
  * read.
  */
 export function readPemFile(file: string): string {

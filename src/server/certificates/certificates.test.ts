@@ -1,4 +1,4 @@
-// Certificates serve for what they were created, as Node's TLS judges them.
+// Tests generated certificates in real TLS handshakes.
 import assert from "node:assert/strict";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -29,7 +29,7 @@ const client = await issueCertificate(authority, { name: "alice" });
 interface Handshake {
   readonly server: CertifiedKey;
   readonly client?: CertifiedKey;
-  /** Whom both sides trust. */
+  /** The CA that both sides trust. */
   readonly ca: string;
   readonly servername?: string;
 }

@@ -10,9 +10,8 @@ export interface CredentialFiles {
 }
 
 /**
- * Writes both files, the key readable for its owner only, and creates their directories. Throws CertificateError, and
- * leaves everything as it was, if one of them exists: overwriting a CA's key would lose it, with everything that it
- * signed.
+ * Writes the certificate and the key, creating directories as needed. Only the owner can read the key. Throws
+ * CertificateError without changing any file if either file exists, because an overwritten CA key cannot be recovered.
  */
 export function writeCredentials({ cert, key }: CertifiedKey, { certFile, keyFile }: CredentialFiles): void {
   writeNew(keyFile, key, 0o600);

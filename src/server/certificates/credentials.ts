@@ -2,7 +2,7 @@
 import { generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
 import { CertificateError, certificatesIn, privateKeyIn } from "../../platform/pki/index.ts";
 
-/** PEM texts, under the names that Node's `tls` has for them. */
+/** A certificate and key in PEM format. The field names match Node's `tls` options. */
 export interface CertifiedKey {
   readonly cert: string;
   /** PKCS #8, not encrypted. */
@@ -15,8 +15,8 @@ export function newPrivateKey(): KeyObject {
 }
 
 /**
- * Reads both texts. Throws CertificateError if one is damaged, or if they don't belong together; `owner` is for its
- * message.
+ * Parses a certificate and its key. Throws CertificateError if either is malformed, or if they don't match. `owner` is
+ * used in the error message.
  */
 export function parseCredentials(
   { cert, key }: CertifiedKey,

@@ -14,15 +14,15 @@ export interface CertificateFacts {
   /** The common name; without one, the whole subject. */
   readonly name: string;
   readonly issuer: string;
-  /** It is signed with its own key, like a root CA. */
+  /** Whether the certificate is signed with its own key, like a root CA. */
   readonly isSelfSigned: boolean;
   /** Host names and IP addresses. */
   readonly hosts: readonly string[];
-  /** Its permitted use; a member's is "servers and clients". */
+  /** The permitted use. A member's certificate is for "servers and clients". */
   readonly purpose: "an authority" | "servers and clients" | "servers" | "clients" | "other purposes";
   readonly notBefore: Date;
   readonly notAfter: Date;
-  /** In hexadecimal digits. Revocation lists have it. */
+  /** The serial number in hexadecimal, which identifies the certificate in revocation lists. */
   readonly serialNumber: string;
 }
 

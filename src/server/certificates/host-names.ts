@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
 import { CertificateError } from "../../platform/pki/index.ts";
 
-/** The host of each URL that has a valid one, once: names and IP addresses. */
+/** Returns the unique host names and IP addresses of the valid URLs. */
 export function hostsOf(urls: readonly string[]): readonly string[] {
   return [...new Set(urls.flatMap((url) => URL.parse(url)?.hostname.replace(/^\[(.*)\]$/, "$1") ?? []))];
 }
@@ -13,9 +13,7 @@ export function isHost(text: string): boolean {
   return isIP(text) !== 0 || asciiName(text) !== undefined;
 }
 
-/**
- * `host` as an entry of the extension subjectAltName. Throws CertificateError if it is neither a name nor an address.
- */
+/** Converts `host` to a subjectAltName entry. Throws CertificateError if it is not a host name or IP address. */
 export function alternativeName(host: string): { readonly type: "dns" | "ip"; readonly value: string } {
   if (isIP(host) !== 0) return { type: "ip", value: host };
   const value = asciiName(host);

@@ -1,4 +1,4 @@
-// The kinds of certificates, and what each of them allows.
+// Creates and renews CA, member, client and self-signed certificates.
 import type { Name } from "@peculiar/x509";
 import { CertificateError, certificatesIn, isSelfSigned, parseCertificate, pemOf } from "../../platform/pki/index.ts";
 import { type CertifiedKey, newPrivateKey, parseCredentials } from "./credentials.ts";
@@ -14,7 +14,7 @@ export interface AuthorityOptions {
 }
 
 export interface CertificateOptions {
-  /** The common name. In the certificate of a client, the user as whom the client logs in. */
+  /** The common name. In a client certificate, this is the user name. */
   readonly name: string;
   /**
    * Host names and IP addresses at which a member is reached. A certificate with hosts is valid for servers and for
@@ -41,7 +41,7 @@ export async function createAuthority({
     subject: commonName(x509, name),
     days,
     extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true), // 0: it signs no further CAs
+      new x509.BasicConstraintsExtension(true, 0, true), // path length 0: no intermediate CAs
       new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
     ],
   });
@@ -63,9 +63,9 @@ export async function selfSigned(options: CertificateOptions): Promise<Certified
 }
 
 /**
- * The same certificate, valid from now on: for `days`, or else for as long as before. It keeps its key and its chain.
- * So only one file is replaced, a server that reads the pair at any moment finds two that match, and what a renewed CA
- * has signed remains valid. `authority` may be left out if the certificate is self-signed.
+ * Renews a certificate for `days` from now, by default for its original duration. The key and the chain are kept. As a
+ * result, only one file is replaced, a server always reads a matching pair, and certificates issued by a renewed CA
+ * remain valid. `authority` may be omitted for a self-signed certificate.
  */
 export async function renewCertificate(
   old: CertifiedKey,

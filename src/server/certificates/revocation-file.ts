@@ -1,7 +1,7 @@
-// The revocation list in a certificate directory: revoked.crl, beside ca.crt.
+// Maintains revoked.crl, the revocation list in a certificate directory.
 //
-// A renewed certificate has a new serial number, and the one before it stays valid until it expires. A thief may have
-// either. So `renew` keeps replaced certificates in NAME.crt.old, and all of them are revoked together.
+// A renewed certificate has a new serial number, and the previous certificate stays valid until it expires. An attacker
+// may hold either. So `renew` keeps replaced certificates in NAME.crt.old, and all of them are revoked together.
 import { appendFileSync, existsSync } from "node:fs";
 import path from "node:path";
 import {
@@ -24,7 +24,7 @@ export function revocationListFile(directory: string): string {
   return path.join(directory, "revoked.crl");
 }
 
-/** Adds certificates to a list, which is created if there is none. Returns how many it has then. */
+/** Adds serial numbers to a revocation list, creating it if needed. Returns the total number of entries. */
 export async function extendList(
   listFile: string,
   { authority, serialNumbers }: { readonly authority: CertifiedKey; readonly serialNumbers: readonly string[] },
@@ -59,13 +59,16 @@ export function replaceCertificate(
   replaceFile(certFile, renewed.cert);
 }
 
-/** False if there is no list. Throws CertificateError if it is damaged. */
+/**
+ * Whether the certificate or a CA in its chain is revoked. Returns false if the list does not exist. Throws
+ * CertificateError if the list is malformed.
+ */
 export function isRevoked({ cert }: CertifiedKey, listFile: string): boolean {
   if (!existsSync(listFile)) return false;
   const lists = listsIn(readPemFile(listFile));
   const [own, ...chain] = certificatesIn(cert);
   const certificate = parseCertificate(own);
-  // A root's list has the numbers of the certificates that it signed, and one of them may equal its own.
+  // Skip root CAs: a root's serial number may equal that of a revoked certificate that it issued.
   if (!isSelfSigned(certificate) && listsSerialNumber(lists, certificate)) return true;
   return chain.some((ca) => isRevokedByIssuer(lists, parseCertificate(ca)));
 }

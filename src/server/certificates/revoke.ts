@@ -1,4 +1,4 @@
-// The revocation list of a CA (RFC 5280, section 5): its creation and extension.
+// Creates and extends a CA's certificate revocation list (RFC 5280, section 5).
 import type { Extension, X509Crl, X509CrlEntryParams } from "@peculiar/x509";
 import {
   CertificateError,
@@ -15,9 +15,9 @@ import { type Issuer, signingKeyOf } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
 
 export interface RevocationOptions {
-  /** Of certificates that the CA has signed, in hexadecimal. */
+  /** The serial numbers of the certificates to revoke, in hexadecimal. */
   readonly serialNumbers: readonly string[];
-  /** The list so far, in PEM; undefined: there is none. */
+  /** The existing revocation list in PEM format, if any. */
   readonly list?: string | undefined;
 }
 
@@ -37,7 +37,8 @@ export async function revokeCertificates(
 ): Promise<string> {
   const x509 = await loadX509();
   const issuer = issuerOf(x509, authority);
-  // An intermediate CA has its number from another CA, and may have given the same one to a certificate.
+  // Only a root CA is checked: an intermediate CA's serial number comes from its parent, so it may equal that of a
+  // certificate that it issued.
   const own = parseCertificate(certificatesIn(authority.cert)[0]);
   if (isSelfSigned(own) && serialNumbers.some((number) => serialOf(number) === own.serialNumber))
     throw new CertificateError("an authority can't revoke itself; create another one, and replace its certificates");
@@ -54,15 +55,14 @@ export async function revokeCertificates(
   return `${x509.PemConverter.encode(rawData, "X509 CRL")}\n`;
 }
 
-/** Each certificate once, with the date of its first revocation. */
+/** Merges old and new entries. A certificate that is revoked twice keeps its first revocation date. */
 function entriesOf(x509: X509, before: X509Crl | undefined, serialNumbers: readonly string[]): X509CrlEntryParams[] {
   const now = new Date();
   const added = serialNumbers.map((serialNumber) => ({ serialNumber, revocationDate: now, reason: undefined }));
   const entries = new Map<bigint, X509CrlEntryParams>();
   for (const { serialNumber, revocationDate, reason } of [...(before?.entries ?? []), ...added]) {
     const serial = serialOf(serialNumber);
-    // Each has a reason: for an entry without one, the package writes an empty list of extensions, which the RFC
-    // forbids.
+    // Always set a reason. Otherwise the library writes an empty extension list, which the RFC forbids.
     const entry = { serialNumber, revocationDate, reason: reason ?? x509.X509CrlReason.privilegeWithdrawn };
     if (!entries.has(serial)) entries.set(serial, entry);
   }
@@ -89,7 +89,7 @@ async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promi
   throw new CertificateError("another authority signed it");
 }
 
-/** These identify the CA's key, and the newer of two lists. */
+/** Returns the CRL number and authority key identifier extensions. */
 function extensionsOf(x509: X509, { keyId }: Issuer, before: X509Crl | undefined): Extension[] {
   const number = before?.getExtension(CRL_NUMBER)?.value;
   return [

@@ -7,7 +7,7 @@ import type { X509 } from "./x509.ts";
 /** The content of a certificate before it is signed. */
 export interface CertificateTemplate {
   readonly subject: Name;
-  /** The owner's: the certificate holds its public half. */
+  /** The subject's private key. The certificate contains the matching public key. */
   readonly privateKey: KeyObject;
   readonly days: number;
   readonly extensions: readonly Extension[];
@@ -18,11 +18,11 @@ export interface Issuer {
   readonly name: Name;
   readonly privateKey: KeyObject;
   /**
-   * The identifier of its key, as its own certificate has it: verifiers look for the issuer by it, and programs compute
-   * it in different ways.
+   * The key identifier from the CA's certificate. Verifiers use it to find the issuer. It is copied rather than
+   * recomputed, because tools compute it in different ways.
    */
   readonly keyId: string | undefined;
-  /** When its own certificate expires: nothing that it signed is valid for longer. */
+  /** When the CA's certificate expires. Issued certificates expire no later than this. */
   readonly notAfter: Date;
 }
 

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { loadX509 } from "./x509.ts";
 
-/** Writes a certificate that OpenSSL trusts by itself, for every purpose. */
+/** Encodes a certificate as an OpenSSL trust anchor for all purposes. */
 export type TrustedPemWriter = (certificate: X509Certificate) => string;
 
 /** OpenSSL's trust settings, which follow a certificate in DER: a list with the purpose "any". */

@@ -1,10 +1,9 @@
-// The package that encodes certificates.
+// Loads @peculiar/x509, the library that encodes certificates.
 
 export type X509 = typeof import("@peculiar/x509");
 
 /**
- * Loads the package when it is first needed: that takes 0.3 s, and changes the global `Reflect`, which one of its
- * packages needs.
+ * Loads the library on demand, because loading takes 0.3 s and requires a polyfill that modifies the global `Reflect`.
  */
 export async function loadX509(): Promise<X509> {
   await import("reflect-metadata");

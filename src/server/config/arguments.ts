@@ -9,7 +9,7 @@ import { parseBool } from "./values.ts";
 
 const FLAG = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;
 
-/** Flags of other programs that beginners try, and what a member takes instead. */
+/** Maps commonly guessed flag names to the correct flags. */
 const FLAGS_MEANT: ReadonlyMap<string, string> = new Map([
   ["port", "listen-client-urls"],
   ["host", "listen-client-urls"],
@@ -22,7 +22,8 @@ const FLAGS_MEANT: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The given texts by flag name, unsupported flags included. The last of a repeated flag wins. Throws ServerConfigError.
+ * Returns the raw values by flag name, including unsupported flags. If a flag is repeated, the last value wins. Throws
+ * ServerConfigError.
  */
 export function readArguments(words: readonly string[]): ReadonlyMap<string, string> {
   const given = new Map<string, string>();

@@ -41,7 +41,7 @@ export const AUTH_FLAGS = {
   },
 } as const;
 
-/** Undefined for simple tokens. Throws ServerConfigError if a key can't be used. */
+/** Returns the JWT options, or undefined for simple tokens. Throws ServerConfigError if a key is unusable. */
 export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions | undefined {
   if (given === "simple") return undefined;
   const algorithm = given.get("sign-method") ?? "";
@@ -52,7 +52,7 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
   const read = (name: string, keyIn: typeof privateKeyIn): Uint8Array | undefined => {
     const file = given.get(name);
     if (file === undefined) return undefined;
-    // As in etcd, every byte of an HMAC secret counts.
+    // As in etcd, an HMAC secret is used verbatim, including whitespace.
     return algorithm.startsWith("HS") ? readCredentialFileSync(file) : readKey(file, keyIn);
   };
   try {

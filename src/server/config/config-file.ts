@@ -8,14 +8,14 @@ import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { currentNameOf, isSwitch } from "./unsupported-flags.ts";
 
-/** The sections, with the prefix that makes their keys flags. */
+/** Maps each section to the prefix that turns its keys into flag names. */
 const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["client-transport-security", ""],
   ["peer-transport-security", "peer-"],
   ["socket-options", "socket-"],
 ]);
 
-/** The flags have longer names than these keys of the sections. */
+/** Maps the section keys whose flags have a different name. */
 const FLAGS_OF_KEYS: ReadonlyMap<string, string> = new Map([
   ["allowed-cn", "client-cert-allowed-cn"],
   ["allowed-hostname", "client-cert-allowed-hostname"],
@@ -74,7 +74,7 @@ function scalarsOf({ key, value }: YamlEntry, place: string): readonly YamlScala
   throw new ServerConfigError(`${place}: ${quoted(key)} must be a string, a number, true or false`);
 }
 
-/** The entry itself, or those of its section. */
+/** Returns the flag that a top-level entry sets, or all flags in the entry if it is a section. */
 function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[] {
   const { key, line, value } = entry;
   const place = `${reading.file}, line ${line}`;
@@ -91,9 +91,9 @@ function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[]
 }
 
 /**
- * Many published files have a flag's full name in a section, such as peer-cert-file for cert-file. etcd ignores those
- * keys. Keelson applies them, so that a member never checks less than its file asks for, unless the section also has
- * the right key.
+ * Maps the entries of a section to flags. Many published configurations use a flag's full name in a section, such as
+ * peer-cert-file instead of cert-file. etcd ignores those keys. Keelson applies them unless the section also has the
+ * correct key, so that a member is never less secure than its file intends.
  */
 function sectionEntriesOf(
   entries: readonly YamlEntry[],
@@ -110,8 +110,8 @@ function sectionEntriesOf(
       throw new ServerConfigError(`${place}: there is no setting ${quoted(key)} in ${section}${hint}`);
     }
     const rightKey = keysOfSection(prefix).find((one) => flagOf(one) === key);
-    // A CA file alone makes peers need certificates. Without one, this switch would only prevent a start that etcd
-    // allows.
+    // peer-client-cert-auth is ignored. With a CA file, peer certificates are required anyway. Without one, the flag
+    // would reject a configuration that etcd accepts.
     const isIgnored =
       rightKey === undefined || key === "peer-client-cert-auth" || entries.some((other) => other.key === rightKey);
     const advice = rightKey === undefined ? "move it to the top level" : `in this section the key is ${rightKey}`;
@@ -127,7 +127,7 @@ function keysOfSection(prefix: string): readonly string[] {
   return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 }
 
-/** The entry's value as the text of its flag; empty: the entry sets nothing. */
+/** Converts the entry's value to a flag value. Returns an empty string if the entry sets nothing. */
 function textOf(entry: FlagEntry, { file, warnings }: Reading): string {
   const { key, name, line } = entry;
   const place = `${file}, line ${line}`;
@@ -140,7 +140,9 @@ function textOf(entry: FlagEntry, { file, warnings }: Reading): string {
   return scalars.map((scalar) => scalarText(flag, scalar)).join(",");
 }
 
-/** etcd reads YAML 1.1, where "yes" and "off" are switches, and takes a duration without a unit for nanoseconds. */
+/**
+ * Follows etcd, which reads YAML 1.1: "yes" and "off" are booleans, and a duration without a unit is in nanoseconds.
+ */
 function scalarText(name: string, { value }: YamlScalar): string {
   const text = String(value ?? "");
   if (typeof value === "number" && isFlagName(name) && flagKindOf(name) === "duration") return `${text}ns`;
@@ -150,7 +152,8 @@ function scalarText(name: string, { value }: YamlScalar): string {
 }
 
 /**
- * A warning if the flag gets another value than the one that was written. A number or a switch may be spelt in any way.
+ * Returns a warning if YAML parsing changed the value as written. Alternative spellings of numbers and booleans are
+ * accepted.
  */
 function changeByYaml(name: string, { value, written }: YamlScalar): string | undefined {
   const text = String(value ?? "");

@@ -1,4 +1,4 @@
-// A service of etcd 3.5 must start with its flags, variables and file as they are.
+// Keelson must start with the unchanged flags, environment variables and configuration file of an etcd 3.5 service.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";

@@ -11,7 +11,7 @@ interface FeatureGates {
   readonly warnings: readonly string[];
 }
 
-/** As in etcd, the source address is the first IP address of the advertised `peerUrls` beyond loopback. */
+/** Parses --feature-gates. As in etcd, the source address is the first non-loopback IP address in `peerUrls`. */
 export function readFeatureGates(text: string, peerUrls: readonly ParsedUrl[]): FeatureGates {
   const warnings: string[] = [];
   let setsLocalAddress = false;

@@ -23,7 +23,7 @@ interface Flag<Value extends z.ZodType> {
   /** The value, as text, when the flag is not given. */
   readonly default: string;
   readonly help: string;
-  /** A switch alone means true. A duration is a number of nanoseconds where a file has no unit. */
+  /** A switch is a boolean flag that needs no value. A duration without a unit in a YAML file is in nanoseconds. */
   readonly kind?: "switch" | "duration";
 }
 

@@ -10,7 +10,7 @@ const GROUPS = {
   log: "Log",
 } as const;
 
-/** Ends the help text of a flag whose default is described in words. */
+/** Introduces the last part of a help text, if that part describes the default in words. */
 const DEFAULT_IN_WORDS = "; default: ";
 
 /** All flags with their defaults, one line each, by groups. */
@@ -24,7 +24,7 @@ export function flagsHelp(): string {
     .join("\n\n");
 }
 
-/** In the form that the other commands have. A switch that is off by default needs no remark. */
+/** Formats a flag's help like that of other commands. An empty or false default is omitted. */
 function descriptionOf(name: FlagName): string {
   const [help, fallback = FLAGS[name].default] = FLAGS[name].help.split(DEFAULT_IN_WORDS);
   return fallback === "" || fallback === "false" ? `${help}` : `${help} (default: ${fallback})`;

@@ -3,10 +3,10 @@ import { similarNames } from "../../base/index.ts";
 import { FLAG_NAMES, isFlagName } from "./flags.ts";
 import { UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
-/** The supported flags, and etcd's other ones. */
+/** All supported flags, plus the etcd flags that are recognized but unsupported. */
 export const KNOWN_NAMES: readonly string[] = [...FLAG_NAMES, ...UNSUPPORTED_FLAGS.keys()];
 
-/** More suggestions than these are no help. */
+/** If more flags than this match, none is suggested. */
 const SUGGESTIONS_MAX = 3;
 
 export function isKnownName(name: string): boolean {

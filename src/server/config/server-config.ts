@@ -16,7 +16,7 @@ import { advertisedUrls, type InitialMember, isSecure, type ParsedUrl } from "./
 /** Times in ms, sizes in bytes. */
 export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimits"> {
   readonly dataDir: string;
-  /** Undefined: in the data directory. */
+  /** If undefined, the WAL is stored in the data directory. */
   readonly walDir: string | undefined;
   /** See start/growth.ts. No flag sets it. */
   readonly growsFromOne?: boolean;
@@ -30,11 +30,11 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly initialClusterState: "new" | "existing" | "auto";
   /** --initial-cluster-token was given. */
   readonly isTokenExplicit?: boolean;
-  /** Leases run on while the member is down. Only for an embedded member without ports. */
+  /** Whether lease TTLs keep counting down while the member is stopped. Only for an embedded member without ports. */
   readonly carriesLeases?: boolean;
   /** Suppresses the startup warning about a data volume that is too small for the quota. */
   readonly skipsVolumeWarning?: boolean;
-  /** --max-moved-aside. Undefined: all are kept. */
+  /** The number of quarantined directories to keep (--max-moved-aside), or undefined to keep all. */
   readonly movedAsideMax?: number | undefined;
   readonly forceNewCluster: boolean;
   readonly forceDespiteLeader?: boolean;
@@ -42,14 +42,14 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   /** Per connection. */
   readonly concurrentStreamsMax: number;
   /**
-   * As in etcd, --max-concurrent-streams also limits all clients of the JSON gateway together. The default doesn't: one
-   * client could fill it.
+   * The limit on concurrent JSON gateway calls across all clients. As in etcd, --max-concurrent-streams sets it. It is
+   * unlimited by default, because one client could otherwise exhaust it.
    */
   readonly jsonCallsMax: number;
   readonly watchProgressIntervalMs: number;
   /** Whether the API is served as JSON. */
   readonly jsonGateway: boolean;
-  /** The permissions of the cluster page. */
+  /** The access mode of the web UI. */
   readonly ui: FlagValues["ui"];
   readonly cors: readonly string[];
   readonly hostWhitelist: readonly string[];
@@ -57,12 +57,12 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly logLevel: FlagValues["log-level"];
   readonly logOutputs: readonly string[];
   readonly logFormat: FlagValues["log-format"];
-  /** The output of the access log; empty: there is none. */
+  /** The destination of the access log, or an empty string to disable it. */
   readonly accessLog: string;
   readonly security: SecuritySettings;
-  /** Undefined: simple tokens. */
+  /** If undefined, simple tokens are used. */
   readonly jwt: JwtOptions | undefined;
-  /** A simple token expires when it has been unused for this long; undefined: never. */
+  /** The idle time after which a simple token expires. If undefined, tokens never expire. */
   readonly tokenTtlMs: number | undefined;
   readonly bcryptCost: number;
 }
@@ -127,7 +127,7 @@ function requireAgreement(values: FlagValues): void {
     );
 }
 
-/** A self-signed certificate proves nothing. */
+/** Self-signed certificates do not count, because they authenticate no one. */
 function canAuthenticatePeers(values: FlagValues): boolean {
   const hasCertificate = values["peer-cert-file"] !== "" && values["peer-trusted-ca-file"] !== "";
   return values["peer-secret-file"] !== "" || (hasCertificate && values["initial-advertise-peer-urls"].every(isSecure));
@@ -214,7 +214,7 @@ function clientUrlsOf(values: FlagValues, { settings }: GatheredSettings): reado
   return values["listen-client-urls"].map(({ url }) => url).sort();
 }
 
-/** By default, this member alone. The rest is checked when the member starts for the first time. */
+/** Defaults to this member only. The list is validated further at the member's first startup. */
 function initialClusterOf(
   values: FlagValues,
   { settings }: GatheredSettings,
@@ -227,7 +227,7 @@ function initialClusterOf(
   return given.length === 0 ? [{ name: values.name, peerUrls }] : given;
 }
 
-/** Periodic: a number is hours. */
+/** In periodic mode, a plain number is in hours. */
 function autoCompactionOf(values: FlagValues, { settings }: GatheredSettings): AutoCompaction {
   const { "auto-compaction-mode": mode, "auto-compaction-retention": retention } = values;
   const count = /^\d+$/.test(retention) ? Number(retention) : undefined;

@@ -48,8 +48,9 @@ function readEnvironment(environment: Environment): GatheredSettings {
 }
 
 /**
- * Replaces $(NAME) by that variable. Kubernetes does so in a pod's own values, but not in those from a ConfigMap. The
- * chart keeps its seeds there, and they must name the pod's namespace: a copy of the manifests would call the original.
+ * Expands $(NAME) references to environment variables. Kubernetes does this for values in a pod spec, but not for
+ * values from a ConfigMap. The Helm chart keeps the initial members in a ConfigMap, and their URLs must use the pod's
+ * namespace. Otherwise, manifests copied to another namespace would connect to the original cluster.
  */
 function expanded(seeds: string, environment: Environment): string {
   return seeds.replace(/\$\((\w+)\)/g, (reference, name: string) => {

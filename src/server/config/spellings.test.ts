@@ -1,4 +1,5 @@
-// Settings as people and templates write them: what starts, what gets a warning, and what a refusal advises.
+// Tests the spellings that users and templates produce: which are accepted, which cause a warning, and what advice an
+// error gives.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
@@ -10,7 +11,7 @@ const directory = temporaryDirectory();
 
 const load = (...words: string[]): LoadedConfig => loadConfig(words, {});
 
-/** The warnings call the file FILE. */
+/** Loads a configuration file, and replaces its path with FILE in the warnings. */
 function loadFile(...lines: string[]): LoadedConfig {
   const file = path.join(directory, "member.yaml");
   writeFileSync(file, lines.join("\n"));

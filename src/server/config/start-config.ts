@@ -1,4 +1,4 @@
-// The settings that a member's start reads.
+// The subset of the configuration that the startup code needs.
 import type { ServerConfig } from "./server-config.ts";
 
 export type StartConfig = Pick<

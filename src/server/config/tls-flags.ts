@@ -80,22 +80,22 @@ export interface KeyPairFiles {
 export interface TlsSettings {
   /** "client" or "peer"; for messages. */
   readonly side: "client" | "peer";
-  /** Undefined: this side can't listen with TLS, unless it has a self-signed certificate. */
+  /** If undefined, this side can listen with TLS only by using a self-signed certificate. */
   readonly certificate: KeyPairFiles | undefined;
-  /** The member creates its own certificate, and accepts any from those that it calls. */
+  /** If set, the member generates its own certificate, and does not verify the servers that it connects to. */
   readonly selfSigned: { readonly years: number } | undefined;
   /** The certificate for outgoing connections, if it differs from `certificate`. */
   readonly callingCertificate: KeyPairFiles | undefined;
-  /** Undefined: the CAs that Node trusts. */
+  /** If undefined, Node's default CAs are trusted. */
   readonly caFile: string | undefined;
   readonly crlFile: string | undefined;
-  /** Every caller needs a certificate from the CA. */
+  /** Whether incoming connections must present a certificate signed by the CA. */
   readonly requiresCertificate: boolean;
-  /** Empty: all. */
+  /** An empty list allows every common name. */
   readonly allowedCommonNames: readonly string[];
-  /** Empty: all. */
+  /** An empty list allows every host name. */
   readonly allowedHostnames: readonly string[];
-  /** The certificate of a caller must name the address that it calls from. */
+  /** Whether the certificate of an incoming connection must list the connection's source address. */
   readonly checksCallerAddress: boolean;
   readonly ciphers: string;
   readonly minVersion: SecureVersion;
@@ -105,7 +105,7 @@ export interface TlsSettings {
 export interface SecuritySettings {
   readonly clients: TlsSettings;
   readonly peers: TlsSettings;
-  /** The name in a client's certificate that is its user; undefined without --client-cert-auth. */
+  /** The client certificate field that contains the user name. Undefined without --client-cert-auth. */
   readonly clientIdentity: "cn" | "uri" | "dns" | undefined;
   readonly peerSecretFile: string | undefined;
   /** Contents that stand in for the files of these names, so that a secret needn't be written to disk. */

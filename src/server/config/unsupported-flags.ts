@@ -3,9 +3,12 @@ import { type FlagName, flagKindOf, isFlagName } from "./flags.ts";
 import { parseBool } from "./values.ts";
 
 /**
- * `renamed`: an older spelling. `ignored`: clients see no difference, or the member does more than asked (it always
- * syncs), so it only causes a warning. `refused`: the cluster would have other members, lose data, or be open to others
- * than the operator believes; `harmless` lists the values that leave the feature off, and so does "false" for a switch.
+ * How an unsupported flag is handled:
+ * - `renamed`: the flag is an older name of a supported flag.
+ * - `ignored`: the flag only causes a warning, because clients see no difference, or Keelson gives a stronger guarantee
+ *   (for example, it always syncs).
+ * - `refused`: ignoring the flag could change the membership, lose data, or weaken access control. `harmless` lists the
+ *   values that disable the feature and are accepted, as is "false" for a boolean flag.
  */
 export type UnsupportedFlag =
   | { readonly handling: "renamed"; readonly to: FlagName }
@@ -149,8 +152,8 @@ export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<s
 ]);
 
 /**
- * Values that ask etcd for a flag's default. Templates with an unset variable leave them, and so do programs that write
- * every field.
+ * Values that etcd treats as "use the default". They come from templates with an unset variable, and from tools that
+ * write every field.
  */
 const DEFAULT_SPELLINGS: ReadonlyMap<string, RegExp> = new Map<FlagName, RegExp>([
   ["advertise-client-urls", /^$/],

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import * as z from "zod";
 import { parseDurationMs } from "../../base/index.ts";
 
-/** A type that parses `text` to a value. Undefined is refused; `allowed` says what is correct. */
+/** Creates a zod type from a parser. If `parse` returns undefined, validation fails with `allowed` as the message. */
 export function parsed<T>(allowed: string, parse: (text: string) => T | undefined): z.ZodType<T, string> {
   return z.string().transform((text, context) => {
     const value = parse(text);
@@ -15,7 +15,7 @@ export function parsed<T>(allowed: string, parse: (text: string) => T | undefine
 
 export const textValue = (): z.ZodType<string, string> => z.string();
 
-/** A text that is not empty. */
+/** A non-empty string. */
 export const wordValue = (): z.ZodType<string, string> =>
   parsed("a text that is not empty", (text) => text || undefined);
 
@@ -59,7 +59,7 @@ export const quotaValue = (): z.ZodType<number, string> =>
 
 export const booleanValue = (): z.ZodType<boolean, string> => parsed("true or false", parseBool);
 
-/** A switch that can be limited to clusters that begin with it. */
+/** A boolean, or "if-new" to enable the feature only in clusters that were bootstrapped with it. */
 export const onOffOrIfNew = (): z.ZodType<"on" | "off" | "if-new", string> =>
   parsed("true, false or if-new", (text) => {
     const isOn = parseBool(text);
@@ -73,7 +73,7 @@ export function parseBool(text: string): boolean | undefined {
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : undefined;
 }
 
-/** In milliseconds, at least `from`. */
+/** Parses a duration of at least `from` into milliseconds. */
 export function durationValue({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
   const least = from > 0 ? `, at least ${from}ms` : "";
   return parsed(`a duration such as 100ms, 30s, 5m or 1h30m${least}`, (text) => {
@@ -120,8 +120,8 @@ function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
 }
 
 /**
- * The host of a URL of the flags, as a client would send it. `URL` alone won't do: it rejects some of them, such as
- * unix://name:2100300003 and http://etcd.1:2379.
+ * Returns the host of a URL from the flags, as a client would send it. The `URL` class is not sufficient, because it
+ * rejects URLs such as unix://name:2100300003 and http://etcd.1:2379.
  */
 export function hostIn(url: string): string {
   return URL.parse(url)?.hostname.replaceAll(/[[\]]/g, "") ?? endpointOf(url, "clients")?.host ?? "";

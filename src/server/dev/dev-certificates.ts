@@ -13,18 +13,18 @@ import {
   writeCredentials,
 } from "../certificates/index.ts";
 
-/** As long as the CA, because nothing renews them. */
+/** The certificates are valid as long as the CA, because nothing renews them. */
 const DAYS = 3650;
-/** The user who may do everything, once the cluster has users. */
+/** The client's user name. root has all permissions once authentication is enabled. */
 const CLIENT = "root";
 
-/** The files of a member; without a name, those of clients. */
+/** Returns the certificate paths of a member, or of the client if no member is given. */
 export function certificateFiles(directory: string, member = CLIENT): CredentialFiles & { readonly caFile: string } {
   const certificates = path.join(directory, "certs");
   return { ...credentialFilesIn(certificates, member), caFile: authorityFiles(certificates).certFile };
 }
 
-/** Creates the missing ones. Throws ServerConfigError if the CA exists but cannot be read. */
+/** Creates any missing certificates. Throws ServerConfigError if the CA exists but cannot be read. */
 export async function ensureCertificates(directory: string, members: readonly string[]): Promise<void> {
   const authority = authorityFiles(path.join(directory, "certs"));
   await createMissing(authority, () => createAuthority({ days: DAYS }));

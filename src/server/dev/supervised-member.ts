@@ -2,10 +2,10 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { type MemberEvent, OWNED, parseMemberEvent } from "../process/parent.ts";
 
-/** This program. */
+/** The path of the running CLI script. */
 const [, PROGRAM = ""] = process.argv;
 const RESTART_MS = 1000;
-/** After this many exits in a row before it was ready, a restart will not help. */
+/** Give up after this many consecutive exits during startup. */
 const FAILED_STARTS_MAX = 3;
 /** Exit status for invalid flags, unusable files or ports in use. */
 const MISTAKE = 2;
@@ -14,11 +14,11 @@ const STOP_MS_MAX = 10_000;
 
 export interface SupervisionListener {
   event(message: MemberEvent): void;
-  /** It exited, and is about to be restarted; `how` is "was killed by SIGKILL", for example. */
+  /** The member exited, and is about to be restarted. `how` is "was killed by SIGKILL", for example. */
   restarting(how: string): void;
   /**
-   * It is not restarted: it rejected its flags, or exited too often before it was ready. `stderr` is the end of its
-   * standard error.
+   * The member will not be restarted, because it rejected its flags or repeatedly failed to start. `stderr` is the end
+   * of its standard error.
    */
   gaveUp(stderr: string): void;
 }
@@ -43,7 +43,7 @@ export class SupervisedMember {
     return this.#child?.pid;
   }
 
-  /** Resolves when it has exited: cleanly, or killed if that takes too long. */
+  /** Stops the member with SIGTERM, or with SIGKILL after a timeout. Resolves when the process has exited. */
   async stop(): Promise<void> {
     this.#stopping = true;
     clearTimeout(this.#restart);

@@ -1,14 +1,15 @@
-// The guard against web pages of other origins: a page in the operator's browser can reach loopback and private
-// networks. The checks are the Origin that a browser adds, and the Host, which reveals a name that was made to resolve
-// to this member (DNS rebinding). Programs choose both headers themselves, so nothing is gained by checking theirs:
-// they may use any name, as with etcd, unless --host-whitelist lists some. The member's own page is of the same origin,
-// and may read; with --ui=write it may do everything.
+// Protects against cross-origin requests, because any page in the operator's browser can reach loopback and private
+// networks. Two headers are checked: Origin, and Host, which reveals DNS rebinding.
+//
+// Clients other than browsers control both headers, so checking them gains nothing. As in etcd, these clients may use
+// any host name unless --host-whitelist is set. The member's web UI has the same origin, and is read-only unless
+// --ui=write is set.
 import { isIP } from "node:net";
 
 export interface BrowserRules {
   /** Allowed origins; "*" allows all. */
   readonly cors: readonly string[];
-  /** --host-whitelist: the names that all requests must use; "*" allows all. Empty: only web pages are restricted. */
+  /** The allowed host names (--host-whitelist); "*" allows all. If the list is empty, only browsers are restricted. */
   readonly hosts: readonly string[];
   /** Names of this member. They are always allowed, as are IP addresses and localhost. */
   readonly ownHosts: readonly string[];
@@ -44,7 +45,7 @@ export type BrowserDecision =
   | { readonly allowed: true; readonly headers: Readonly<Record<string, string>> }
   | { readonly allowed: false; readonly status: 403 | 421; readonly message: string };
 
-/** Checks a request by its headers. The response to an allowed one needs the returned headers. */
+/** Checks a request's headers. If the request is allowed, returns the CORS headers to add to the response. */
 export function checkBrowserRequest(
   rules: BrowserRules,
   { host, origin, userAgent, gatewayPath }: CheckedHeaders,
@@ -79,13 +80,13 @@ function isKnownHost({ hosts, ownHosts }: BrowserRules, name: string): boolean {
   return hosts.includes("*") || [...hosts, ...ownHosts].some((known) => known.toLowerCase() === name);
 }
 
-/** Whether the page came from this member: its origin is the host and port that it calls now. */
+/** Whether this is a same-origin request: Origin has the same host and port as the Host header. */
 function isOwnOrigin(origin: string, host = ""): boolean {
   const page = URL.parse(origin);
   return page !== null && page.host !== "" && page.host === URL.parse(`${page.protocol}//${host}`)?.host;
 }
 
-/** "[::1]:80" is ::1, "Localhost:80" localhost. */
+/** Normalizes a Host header: "[::1]:80" becomes "::1", and "Localhost:80" becomes "localhost". */
 function hostName(host: string): string {
   return host
     .replace(/:\d+$/, "")

@@ -11,7 +11,7 @@ const SECRET_FLAG = /^--?(?:discovery-(?:password|user|token)|initial-cluster-to
 const URL_PASSWORD = /(?<=:\/\/[^/:]*:)[^/]*(?=@)/g;
 const MASK = "***";
 
-/** The page needs no user, so it must contain no secret. */
+/** The endpoint is unauthenticated, so the result must contain no secrets. */
 export function debugVars(member: ShownMember): object {
   const { memberId, leader, raftTerm } = member;
   const { heapUsed, heapTotal, rss } = process.memoryUsage();

@@ -35,14 +35,14 @@ export interface EndpointOptions {
   readonly metrics: () => Promise<{ readonly type: string; readonly body: string }>;
   readonly countHealth: (isHealthy: boolean) => void;
   readonly countCheck: CheckReport;
-  /** Serves /ui and the paths below it; undefined: there is no cluster page here. */
+  /** Serves /ui and the paths below it. Undefined if this listener has no web UI. */
   readonly ui: ((url: URL, request: HttpRequest, response: HttpResponse) => Promise<void>) | undefined;
 }
 
 /**
- * Whether a request is to be served. If not, it has been answered, with a refusal or a redirect. As in etcd, OPTIONS
- * gets 200 at every path: browsers send it as their preflight request, and HAProxy as its default check. The headers
- * for an allowed web page are set on the response.
+ * Returns true if the caller should serve the request, and false if a response has already been sent. Sets the CORS
+ * headers of an allowed request. As in etcd, OPTIONS gets 200 on every path: browsers send it as a preflight request,
+ * and HAProxy as its default health check.
  */
 export function admit(rules: AccessRules, request: HttpRequest, response: HttpResponse): boolean {
   const { host, origin, "user-agent": userAgent } = request.headers;
@@ -69,7 +69,7 @@ function withSingleSlashes(target: string): string | undefined {
   return pathname.replaceAll(/\/+/g, "/") + search;
 }
 
-/** Answers an admitted request. */
+/** Serves a request that `admit` has accepted. */
 export async function serveEndpoint(
   options: EndpointOptions,
   request: HttpRequest,
@@ -139,7 +139,7 @@ async function answer(
   }
 }
 
-/** Answers a request that needs a running member. */
+/** Responds with 503 to a request that cannot be served during startup. */
 export function sendNotYet(response: HttpResponse, { startupReason }: StartingMember): void {
   send(response, { status: 503, type: "text/plain; charset=utf-8", body: `${startupReason}\n` });
 }

@@ -13,7 +13,7 @@ export type CheckedMember = Pick<
   readonly disk: Pick<Member["disk"], "trouble">;
   /** See ReplicatedMember.isPublishing. */
   readonly isPublishing: boolean;
-  /** See the same members of ReplicatedMember. */
+  /** See ReplicatedMember.isSuspect and ReplicatedMember.conflict. */
   readonly isSuspect?: boolean;
   conflict?(): Promise<string | undefined>;
 };
@@ -28,7 +28,7 @@ export function isStarting(member: object): member is StartingMember {
   return "startupReason" in member;
 }
 
-/** An answer to an HTTP request. */
+/** An HTTP response. */
 export interface HttpAnswer {
   readonly status: number;
   readonly type: "application/json" | "text/plain; charset=utf-8";
@@ -63,11 +63,11 @@ async function unhealthyReason(
 
 type Check = (member: CheckedMember) => Promise<string | undefined> | string | undefined;
 
-/** Each returns the problem, or undefined. */
+/** Each check returns the reason for its failure, or undefined if it passes. */
 const CHECKS = {
   data_corruption: ({ alarms, isSuspect = true }) =>
     isSuspect && alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
-  serializable_read: () => undefined, // any answer proves that the member serves local reads
+  serializable_read: () => undefined, // any response proves that the member serves local reads
   linearizable_read: (member) => failureOf(readLinearizably(member)),
   non_learner: (member) => (member.isLearner ? "not supported for learner" : undefined),
 } as const satisfies Readonly<Record<string, Check>>;
@@ -94,8 +94,8 @@ export type CheckReport = (check: {
 }) => void;
 
 /**
- * GET /livez, /readyz and the paths of their checks. `verbose` lists the checks, `exclude=CHECK` leaves one out.
- * Undefined: no such path.
+ * Serves GET /livez, /readyz and the paths of their individual checks. `verbose` lists the checks, and `exclude=CHECK`
+ * skips one. Returns undefined for an unknown path.
  */
 export async function probe(
   member: CheckedMember | StartingMember,
@@ -131,8 +131,8 @@ function check(
 }
 
 /**
- * Rejects if a client's linearizable read would, if a client wouldn't find this member in the member list, or if
- * clients belong to another cluster.
+ * Rejects if a linearizable read would fail, if the member has not published its client URLs, or if it is in conflict
+ * with another cluster.
  */
 async function readLinearizably(member: CheckedMember): Promise<void> {
   if (member.disk.trouble !== undefined) throw new Error(member.disk.trouble.reason);

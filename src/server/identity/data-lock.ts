@@ -1,4 +1,5 @@
-// The locks on all directories of a member: --wal-dir may be outside the data directory, even in another member's.
+// Locks both the data directory and the WAL directory of a member. --wal-dir may be outside the data directory, or even
+// inside that of another member.
 import { setTimeout as delay } from "node:timers/promises";
 import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../db/adapters/files/index.ts";
 import type { DataLayout } from "./layout.ts";
@@ -7,14 +8,14 @@ type Directories = Pick<DataLayout, "member" | "wal">;
 
 const POLL_MS = 20;
 
-/** For a process that writes. Rejects with StorageError if another process uses one of the directories. */
+/** Locks the directories for writing. Rejects with StorageError if another process uses one of them. */
 export function lockData(layout: Directories): Promise<DirectoryLock> {
   return lockAll(layout, lockDirectory);
 }
 
 /**
- * For a process that only reads, and must not change the directories. Rejects with StorageError if another process
- * writes there.
+ * Locks the directories for reading, without modifying them. Rejects with StorageError if another process has locked
+ * them for writing.
  */
 export function lockDataForReading(layout: Directories): Promise<DirectoryLock> {
   return lockAll(layout, lockDirectoryForReading);

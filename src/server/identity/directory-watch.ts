@@ -1,18 +1,18 @@
-// The check that a member's directories are still the ones that its start has read.
+// Detects changes to a member's directories during startup.
 //
-// Problem: a machine boots, and starts its member before the data volume is mounted. The member finds an empty
-// directory, and waits for its peers. Then the volume appears. If the member acted on what it had read, it would begin
-// a second cluster, and overwrite the identity on the volume.
+// A machine may start its member before the data volume is mounted. The member finds an empty directory and waits for
+// its peers, and then the volume appears. If the member acted on what it read earlier, it would bootstrap a second
+// cluster and overwrite the identity file on the volume.
 //
-// Idea: a waiting member looks again in each round, and before it acts. After any change it starts over, which also
-// takes the locks on the new volume.
+// So a waiting member rechecks its directories in each polling round, and before it acts. After any change it repeats
+// the startup sequence, which also locks the new volume.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { readDrawnId } from "./drawn-id.ts";
 import { readIdentity } from "./identity-file.ts";
 import { type DataLayout, isData } from "./layout.ts";
 
-/** A volume was mounted or unmounted, or a person has changed the files. The start must begin again. */
+/** Thrown if a volume was mounted or unmounted, or the files were changed externally. Startup must be repeated. */
 export class DirectoryChangedError extends ServerConfigError {
   constructor(directory: string) {
     super(`${directory} has changed while this member was using it, as when a volume is mounted late`);
@@ -21,7 +21,7 @@ export class DirectoryChangedError extends ServerConfigError {
 
 type Files = Pick<FileSystem, "exists" | "read" | "list" | "inodeOf">;
 
-/** Returns a function that throws DirectoryChangedError if the directories aren't as they are now. */
+/** Returns a function that throws DirectoryChangedError if the directories have changed since this call. */
 export function watchDirectories(layout: DataLayout, files: Files): () => void {
   const [member, log] = [memberSummary(layout, files), logSummary(layout, files)];
   return () => {
@@ -30,7 +30,7 @@ export function watchDirectories(layout: DataLayout, files: Files): () => void {
   };
 }
 
-/** It leaves out the identity's marks, which a waiting member changes itself. */
+/** Fingerprints the member directory. Omits the identity's status flags, which a waiting member changes itself. */
 function memberSummary(layout: DataLayout, files: Files): string {
   if (!files.exists(layout.member)) return "";
   const inode = files.inodeOf(layout.member);

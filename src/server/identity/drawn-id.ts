@@ -1,5 +1,5 @@
-// The random id of an empty data directory under --initial-cluster-state=auto. Other seeds may begin a cluster with it,
-// so it must survive a crash.
+// The provisional member ID that an empty data directory gets under --initial-cluster-state=auto. The ID is random.
+// Other initial members may bootstrap a cluster that includes it, so it must survive a crash.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
@@ -9,7 +9,7 @@ import type { DataLayout } from "./layout.ts";
 
 type Directory = Pick<DataLayout, "member">;
 
-/** Draws the id at the first call for a directory. Throws ServerConfigError if its file is damaged. */
+/** Returns the provisional ID, generating and storing it if needed. Throws ServerConfigError if its file is corrupt. */
 export function ensureDrawnId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
   const present = readDrawnId(layout, files);
   if (present !== undefined) return present;
@@ -18,12 +18,12 @@ export function ensureDrawnId(layout: Directory, files: FileSystem, runtime: Run
   return id;
 }
 
-/** 64 random bits. */
+/** Returns a random 64-bit ID. */
 export function drawId({ randomBytes }: Runtime): bigint {
   return randomBytes(8).readBigUInt64BE();
 }
 
-/** Undefined if the directory has none. Throws ServerConfigError if its file is damaged. */
+/** Returns the provisional ID, or undefined if there is none. Throws ServerConfigError if its file is corrupt. */
 export function readDrawnId(layout: Directory, files: Pick<FileSystem, "exists" | "read">): bigint | undefined {
   const file = fileIn(layout);
   if (!files.exists(file)) return undefined;
@@ -32,7 +32,10 @@ export function readDrawnId(layout: Directory, files: Pick<FileSystem, "exists" 
   return BigInt(`0x${text.trim()}`);
 }
 
-/** Call it once the identity is on disk. If that were lost later, the member must not begin under the same id again. */
+/**
+ * Deletes the provisional ID. Call this once the identity file is durable, so that the member cannot reuse the ID if
+ * that file is lost later.
+ */
 export function forgetDrawnId(layout: Directory, files: FileSystem): void {
   const file = fileIn(layout);
   if (!files.exists(file)) return;

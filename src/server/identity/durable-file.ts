@@ -1,10 +1,11 @@
-// The small files of a data directory, which a crash must leave whole.
+// Crash-safe writes of the small files in a data directory.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 
 /**
- * Replaces a small file atomically. Only its owner can read it. `beforeReplacing` may throw to keep the present file. A
- * volume that is mounted after that call lacks the temporary file, so its files stay as they are, too.
+ * Atomically replaces a small file, which only its owner can read. `beforeReplacing` may throw to keep the existing
+ * file. If a volume is mounted after that callback, the rename fails because the temporary file is missing, so the
+ * volume's files are not overwritten.
  */
 export function writeDurably(file: string, text: string, files: FileSystem, beforeReplacing?: () => void): void {
   const directory = path.dirname(file);

@@ -7,13 +7,13 @@ import { ServerConfigError } from "../config/config-error.ts";
 
 const FORMAT_VERSION = 1;
 /**
- * The same fields. Earlier releases would ignore the mark of a fork, and serve stale data, so they must refuse the
- * file.
+ * The version written for a member whose log has diverged. The fields are the same, but earlier releases would ignore
+ * the `forked` flag and serve stale data, so they must reject the file.
  */
 const FORKED_VERSION = 2;
 const PRODUCT = "keelson member";
 
-/** The facts about a cluster that aren't in its log. A member that joins takes them from a peer. */
+/** Cluster metadata that is not stored in the Raft log. A joining member copies it from a peer. */
 export interface ClusterOrigin {
   /** The hash of the backup that the cluster was restored from, in hexadecimal; undefined if it began empty. */
   readonly backup?: string | undefined;
@@ -21,9 +21,9 @@ export interface ClusterOrigin {
   readonly restoreToken?: string | undefined;
   /** See db/join/epoch.ts. */
   readonly epoch?: bigint | undefined;
-  /** The move with which the epoch began. */
+  /** The change of peer URLs that started the current epoch. */
   readonly relocation?: Relocation | undefined;
-  /** It began with --auto-compaction-under-pressure. */
+  /** Set if the cluster was bootstrapped with --auto-compaction-under-pressure. */
   readonly compactsUnderPressure?: true | undefined;
 }
 
@@ -33,47 +33,47 @@ export interface ClusterOrigin {
 export interface MemberIdentity extends ClusterOrigin {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** The first members of the cluster; empty if this member joined later. */
+  /** The initial members of the cluster. Empty if this member joined later. */
   readonly firstMembers: readonly MemberAttributes[];
   /** The addresses of all members when this one joined, itself included. Used until its log has them. */
   readonly foundMembers: readonly MemberAttributes[];
-  /** The log existed. If it doesn't any more, it was lost. */
+  /** Whether the WAL has been created. If so, a missing WAL means data loss. */
   readonly logCreated: boolean;
   /** The member was removed from its cluster. Its id is never used again. */
   readonly removed: boolean;
   /**
-   * The member began empty in a cluster that had data, and has never caught up (db/member/duties/first-catch-up.ts).
-   * Earlier releases don't write this.
+   * Set if the member joined a cluster that had data, and has not caught up yet (db/member/duties/first-catch-up.ts).
+   * Earlier releases don't write this field.
    */
   readonly catchingUp?: true | undefined;
   /** --force-new-cluster was given at the last start. It applies only once. */
   readonly forced?: boolean;
-  /** The epoch of a forced cluster is drawn, but the log may not be forced yet. */
+  /** Set once --force-new-cluster has chosen a new epoch, until the new membership is durable in the log. */
   readonly forcing?: true | undefined;
   /** --initial-advertise-peer-urls at the last start. */
   readonly peerUrls?: readonly string[] | undefined;
   /** See Mover.moveId. */
   readonly moveId?: bigint | undefined;
-  /** The store may lack the URLs of `relocation`. */
+  /** Set until the store durably contains the URLs of `relocation`. */
   readonly isRelocating?: true | undefined;
-  /** Another process has answered under this id: see start/own-address.ts. */
+  /** Set if another process has responded with this member's ID. See start/own-address.ts. */
   readonly isCopy?: true | undefined;
   /**
-   * The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log
-   * of theirs.
+   * The IDs of the members that previously used this directory, oldest first. A disk that is mounted late may still
+   * contain the WAL of one of them.
    */
   readonly formerIds?: readonly bigint[] | undefined;
-  /** It has replaced a member whose --wal-dir was empty, so its own log may lie on a bare mount point. */
+  /** Set if this member replaced one whose --wal-dir was empty, so its WAL may be on an unmounted mount point. */
   readonly beganWithoutLog?: true | undefined;
   /** The member was a learner when it began to wait for its replacement. */
   readonly isLearner?: true | undefined;
-  /** A leader has contradicted the member's committed log. */
+  /** Set if the member's committed log has diverged from a leader's log. */
   readonly forked?: true | undefined;
   /** The leader has found that the member must be replaced. */
   readonly unfit?: Unfitness | undefined;
 }
 
-/** The file isn't an identity of any version. */
+/** Thrown if the identity file is corrupt or was not written by Keelson. */
 export class DamagedIdentityError extends ServerConfigError {}
 
 /** The fields of a peer's report that a joining member stores. */
@@ -97,7 +97,7 @@ export const backupHash = z.string().regex(/^[0-9a-f]{64}$/);
 const urls = z.array(z.string());
 const members = z.array(z.object({ id: hexId, peerUrls: urls }));
 const mark = z.literal(true).optional();
-/** Every version can read these. */
+/** The fields that all format versions share. */
 const headSchema = z.object({ product: z.literal(PRODUCT), version: z.int() });
 const contentSchema = z.object({
   clusterId: hexId,
@@ -143,7 +143,8 @@ export function readIdentity(
     );
   const content = contentSchema.safeParse(json).data;
   if (!isIntact(json)) throw damaged;
-  // With a right checksum, the fault may be this program's, and a repair would replace a sound member.
+  // With a valid checksum, this is a version mismatch or a bug. Reporting corruption would make automatic repair
+  // replace a healthy member.
   if (content === undefined && "checksum" in Object(json))
     throw new ServerConfigError(
       `${file} is intact, but has fields that this program cannot read; start the version that wrote it`,
@@ -157,7 +158,7 @@ export function readIdentity(
   return { ...rest, ...optional, firstMembers: firstMembers.map(unstarted), foundMembers: foundMembers.map(unstarted) };
 }
 
-/** The text of the file. */
+/** Serializes an identity, including its checksum. */
 export function identityText(identity: MemberIdentity): string {
   const { clusterId, memberId, firstMembers, foundMembers, ...rest } = identity;
   const content = {
@@ -183,7 +184,7 @@ function written({ id, peerUrls }: MemberAttributes): Pick<MemberAttributes, "id
   return { id, peerUrls };
 }
 
-/** A changed digit of an id would still parse. Earlier releases write no checksum. */
+/** Verifies the checksum, since a corrupted digit in an ID would still parse. Earlier releases write no checksum. */
 function isIntact(json: unknown): boolean {
   const { checksum, ...content } = Object(json);
   return checksum === undefined || checksum === checksumOf(JSON.stringify(content));

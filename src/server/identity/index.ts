@@ -1,5 +1,5 @@
-// A member's data directory as its start sees it: the identity, the locks, and the files that are moved aside. Begin
-// with member-record.ts.
+// The parts of a data directory that are used at startup: the identity file, the locks, and quarantined data. Start
+// reading at member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
 export { drawId, ensureDrawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";

@@ -10,7 +10,7 @@ export interface DataLayout {
   readonly identity: string;
   readonly wal: string;
   readonly store: string;
-  /** See repair-budget.ts and old-copies.ts. They lie beside `member`, so that they outlast a repair. */
+  /** See repair-budget.ts and old-copies.ts. These two files are outside `member`, so that they survive a repair. */
   readonly repairs: string;
   readonly movedAside: string;
 }
@@ -27,7 +27,9 @@ export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "w
   };
 }
 
-/** Files without an identity: another program's data, or remains of a member's. */
+/**
+ * Checks a directory that has no identity file. Throws ServerConfigError if it contains etcd data or leftover files.
+ */
 export function requireUnused(
   { dataDir }: StartConfig,
   { member, wal, store }: DataLayout,
@@ -45,8 +47,7 @@ export function requireUnused(
 }
 
 /**
- * Whether a file name belongs to a log or a store. A separate file system, as for --wal-dir, begins with a directory
- * lost+found.
+ * Whether a directory entry is data, as opposed to a lock file or the lost+found directory of a dedicated file system.
  */
 export function isData(name: string): boolean {
   return !isLockFile(name) && name !== "lost+found";

@@ -1,6 +1,6 @@
 // The owner of a member's identity file. No other code writes it, and every change is one of these transitions:
 //
-//   transition           sets                                          ends
+//   transition           sets                                          clears
 //   create               the ids, the origin, catchingUp, formerIds, beganWithoutLog
 //   openedLog            logCreated, forced                            forcing
 //   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit, isLearner
@@ -17,7 +17,7 @@
 //   foundFork            forked
 //   removed              removed
 //
-// db/join/standing.ts decides what these marks mean for a start.
+// db/join/standing.ts decides how these flags affect startup.
 import path from "node:path";
 import { assert } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
@@ -26,7 +26,10 @@ import { DirectoryChangedError } from "./directory-watch.ts";
 import { writeDurably } from "./durable-file.ts";
 import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
 
-/** By their description. A file of an earlier release may break one, so a transition must only keep those that hold. */
+/**
+ * The invariants, keyed by description. A file from an earlier release may already violate one, so a transition only
+ * has to preserve those that currently hold.
+ */
 const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>> = {
   "a member that is relocating knows the new URLs": ({ isRelocating, relocation }) =>
     !isRelocating || relocation !== undefined,
@@ -38,12 +41,12 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
 
 const NO_DOUBTS = { isCopy: undefined, unfit: undefined, forked: undefined };
 
-/** A mark that says that the member must not vote. Only the operator's flags can override it. */
+/** A status flag that prevents the member from voting. Only the operator can override it, with command-line flags. */
 export type Doubt = "copy" | "forked" | Unfitness;
 
 /**
- * Each transition is durable when it returns. It throws the system's error if the file can't be written, and
- * DirectoryChangedError if that has become another member's.
+ * A member's identity file. Each transition is durable when it returns. A transition throws a system error if the file
+ * can't be written, and DirectoryChangedError if the file now belongs to another member.
  */
 export class MemberRecord {
   readonly #file: string;
@@ -62,7 +65,9 @@ export class MemberRecord {
     return identity && new MemberRecord(file, identity, files);
   }
 
-  /** After this, the directory belongs to that member. Throws DirectoryChangedError if the file exists. */
+  /**
+   * Creates the identity file, which assigns the directory to the member. Throws DirectoryChangedError if it exists.
+   */
   static create(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): MemberRecord {
     assert(!identity.removed, "a new member isn't removed");
     for (const [invariant, holds] of Object.entries(INVARIANTS)) assert(holds(identity), invariant);
@@ -76,15 +81,15 @@ export class MemberRecord {
     return this.#identity;
   }
 
-  /** The log is on disk, and forced if that was due. `forced`: --force-new-cluster was given. */
+  /**
+   * Records that the WAL exists, and that any pending --force-new-cluster is complete. `forced` is that flag's value.
+   */
   openedLog({ forced }: { readonly forced: boolean }): void {
     const { logCreated, forced: wasForced = false, forcing } = this.#identity;
     if (!logCreated || wasForced !== forced || forcing) this.#write({ logCreated: true, forced, forcing: undefined });
   }
 
-  /**
-   * The member is about to start with these settings, whatever its other marks say. Returns the doubts that this ends.
-   */
+  /** Records that the member is starting with these settings. Clears and returns the flags that prevented voting. */
   started({
     peerUrls,
     compactsUnderPressure,
@@ -107,23 +112,23 @@ export class MemberRecord {
     this.#write({ catchingUp: undefined });
   }
 
-  /** Another process has answered under this id. */
+  /** Records that another process has responded with this member's ID. */
   foundCopy(): void {
     if (!this.#identity.isCopy) this.#write({ isCopy: true });
   }
 
-  /** The peer URLs lead to this process. */
+  /** Records that the advertised peer URLs reach this process, so it is not a duplicate. */
   foundOriginal(): void {
     if (this.#identity.isCopy) this.#write({ isCopy: undefined });
   }
 
-  /** The directory is at other peer URLs. See Mover.moveId. */
+  /** Records that the directory was started with different peer URLs. See Mover.moveId. */
   moved(moveId: bigint): void {
     assert((this.#identity.moveId ?? moveId) === moveId, "a directory keeps the id of its move");
     this.#write({ moveId });
   }
 
-  /** The moved member continues under its id, at `peerUrls`. */
+  /** Records that the moved member keeps its ID at the new `peerUrls`. */
   resumed({ epoch, relocation }: Resumption, peerUrls: readonly string[]): void {
     assert(this.#identity.moveId !== undefined, "only a member that has moved resumes");
     const newEpoch = relocation && { epoch, relocation, isRelocating: true as const };
@@ -131,8 +136,9 @@ export class MemberRecord {
   }
 
   /**
-   * From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. Returns the
-   * doubts that this ends: in the new epoch, no other member could replace this one.
+   * Records the start of --force-new-cluster. Any later startup completes the operation, so the modified log is never
+   * used with peers of the old epoch. Clears and returns the flags that prevented voting, because the new cluster has
+   * no other member that could replace this one.
    */
   beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly Doubt[] {
     assert(!this.#identity.forcing, "one forcing draws one epoch");
@@ -141,12 +147,12 @@ export class MemberRecord {
     return doubts;
   }
 
-  /** The member waits without opening its log, and without --force-new-cluster. That flag applies again afterwards. */
+  /** Records a startup without --force-new-cluster that did not open the log, so that the flag can apply again. */
   startedWithoutForce(): void {
     if (this.#identity.forced) this.#write({ forced: false });
   }
 
-  /** The store has the URLs of the relocation on disk. */
+  /** Records that the store durably contains the new peer URLs. */
   relocationRecorded(): void {
     this.#write({ isRelocating: undefined });
   }
@@ -161,12 +167,12 @@ export class MemberRecord {
     if (!this.#identity.isLearner) this.#write({ isLearner: true });
   }
 
-  /** A leader has contradicted the committed log. */
+  /** Records that the committed log has diverged from a leader's log. */
   foundFork(): void {
     this.#write({ forked: true });
   }
 
-  /** The cluster has removed the member. No transition ends this. */
+  /** Records that the member was removed from the cluster. This is permanent. */
   removed(): void {
     this.#write({ removed: true });
   }

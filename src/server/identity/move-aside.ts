@@ -1,14 +1,14 @@
-// The clearing of a removed member's directories, so that a new member can use them. Nothing is deleted.
+// Quarantines a removed member's files, so that a new member can use its directories. Nothing is deleted.
 
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "./layout.ts";
 import { outlastsRepairs } from "./old-copies.ts";
 
-/** `member.LABEL` beside `member`. It is the same after a crash, until `moveAside` has finished. */
+/** Returns the quarantine directory, `member.LABEL`. The result is stable across crashes until `moveAside` finishes. */
 export function asideDirectory({ member, identity }: DataLayout, label: string, files: FileSystem): string {
   let aside = `${member}.${label}`;
-  // The same files may have been put back, from a snapshot of the volume.
+  // The name may be taken if the same files were restored from a volume snapshot.
   for (let n = 2; files.exists(path.join(aside, path.basename(identity))); n++) aside = `${member}.${label}-${n}`;
   return aside;
 }

@@ -1,6 +1,7 @@
-// The directories that were moved aside: why each was, and which of them --max-moved-aside deletes.
+// Tracks quarantined data directories: why each was quarantined, and which ones --max-moved-aside deletes.
 //
-// The file `moved-aside` has a line for each, the oldest first: its name and its cause. So their order needs no clock.
+// The file `moved-aside` lists each directory's name and cause, oldest first, so the order does not depend on the
+// clock.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -9,7 +10,9 @@ import { readIdentity } from "./identity-file.ts";
 import type { DataLayout } from "./layout.ts";
 
 const NAME = /^member\.(?:(?:removed|forked)-[0-9a-f]+|damaged)(?:-\d+)?$/;
-/** A copy gets this name first, so that a crash leaves no part of it under its own. */
+/**
+ * A directory is renamed to this before deletion, so that a crash never leaves partial data under the original name.
+ */
 const DELETING = "member.deleting";
 
 const CAUSES = ["removed", "moved", "damaged", "forked"] as const;
@@ -18,13 +21,13 @@ export type CopyCause = (typeof CAUSES)[number];
 
 export interface OldCopy {
   readonly directory: string;
-  /** Undefined: an earlier release has left it, so it may be damaged. */
+  /** Undefined if an earlier release quarantined the directory, in which case it may be corrupt. */
   readonly cause: CopyCause | undefined;
 }
 
 type Layout = Pick<DataLayout, "member" | "identity" | "movedAside">;
 
-/** The complete copies, the newest first. */
+/** Returns the completely quarantined directories, newest first. */
 export function oldCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
   const noted = notedCopies(layout, files);
   const copies = directoriesBeside(layout, files).flatMap((directory) => {
@@ -37,7 +40,7 @@ export function oldCopies(layout: Layout, files: FileSystem): readonly OldCopy[]
   return copies.sort((one, other) => other.line - one.line || other.modifiedMs - one.modifiedMs);
 }
 
-/** Creates `directory` for a member's files, and records why, unless a start that has crashed did. */
+/** Creates a quarantine directory and records its cause, unless an interrupted startup has already done so. */
 export function beginCopy(layout: Layout, copy: OldCopy & { readonly cause: CopyCause }, files: FileSystem): void {
   const noted = notedCopies(layout, files);
   if (noted.some(({ directory }) => directory === copy.directory)) return;
@@ -46,7 +49,7 @@ export function beginCopy(layout: Layout, copy: OldCopy & { readonly cause: Copy
   files.makeDirectory(copy.directory);
 }
 
-/** Whether this entry of a data directory is an old copy, or describes repairs. */
+/** Whether a data directory entry must survive a repair: a quarantined directory, their list, or the repair history. */
 export function outlastsRepairs(layout: DataLayout, file: string): boolean {
   const isCopy = NAME.test(path.basename(file)) || path.basename(file) === DELETING;
   return (
@@ -55,8 +58,9 @@ export function outlastsRepairs(layout: DataLayout, file: string): boolean {
 }
 
 /**
- * The copies that may go if `max` are kept. `copies` has the newest first. A forked one may hold the only copy of
- * acknowledged writes, and the newest damaged one is the evidence of its fault, so those always stay.
+ * Returns the directories to delete so that `max` remain. `copies` is ordered newest first. Diverged directories are
+ * always kept, because they may hold the only copy of acknowledged writes. So is the newest corrupt directory, which is
+ * needed for diagnosis.
  */
 export function expiredCopies(copies: readonly OldCopy[], max: number): readonly OldCopy[] {
   const damaged = copies.find(({ cause }) => cause === "damaged");
@@ -65,7 +69,7 @@ export function expiredCopies(copies: readonly OldCopy[], max: number): readonly
   return unforked.slice(max).filter((copy) => copy !== damaged && copy !== perhapsDamaged);
 }
 
-/** Also deletes what a crash has left of an earlier deletion. `onDeleted` receives each directory. */
+/** Deletes quarantined directories, and finishes any interrupted deletion. Calls `onDeleted` for each directory. */
 export async function deleteCopies(
   { member }: Layout,
   copies: readonly OldCopy[],
@@ -81,14 +85,14 @@ export async function deleteCopies(
   }
 }
 
-/** The bytes on disk of all copies, complete or not. */
+/** Returns the disk usage of all quarantined directories, including incomplete ones. */
 export async function movedAsideBytes(layout: Layout, files: FileSystem): Promise<number> {
   let bytes = await files.sizeOf(path.join(path.dirname(layout.member), DELETING));
   for (const directory of directoriesBeside(layout, files)) bytes += await files.sizeOf(directory);
   return bytes;
 }
 
-/** The lines of the file whose directories exist. */
+/** Returns the entries of the `moved-aside` file whose directories still exist. */
 function notedCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
   const lines = files.exists(layout.movedAside) ? files.read(layout.movedAside).split("\n") : [];
   const present = directoriesBeside(layout, files);

@@ -1,6 +1,6 @@
-// A file that exists while the data files are being read. Some kinds of damage crash the process before it can report
-// them, such as a bad page in lmdb, or a read error in a memory-mapped file. The file has one byte for each consecutive
-// start that has begun to read.
+// A marker file that exists while the data files are being read at startup. Some corruption crashes the process before
+// it can be reported, such as a bad LMDB page or a read error in a memory-mapped file. Each attempt appends one byte,
+// so the file's size is the number of consecutive unfinished attempts.
 import { appendFileSync, existsSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
@@ -12,12 +12,12 @@ import type { DataLayout } from "./layout.ts";
 const MARK_FILE = "reading";
 
 interface ReadingMark {
-  /** The last start crashed, or was killed, while it read the files. */
+  /** Whether the previous startup crashed or was killed while reading the data files. */
   readonly wasInterrupted: boolean;
   readonly end: () => void;
 }
 
-/** The number of starts in a row that crashed, or were killed, while they read the files. */
+/** Returns the number of consecutive startups that crashed or were killed while reading the data files. */
 export function interruptedReadings(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "read">,
@@ -26,7 +26,7 @@ export function interruptedReadings(
   return files.exists(mark) ? files.read(mark).length : 0;
 }
 
-/** The next start reads the files, however many have crashed. */
+/** Resets the crash count, so that the next startup tries to read the data files again. */
 export function forgetReadings(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "remove">,
@@ -35,10 +35,10 @@ export function forgetReadings(
   if (files.exists(mark)) files.remove(mark);
 }
 
-/** Call `end` when the files have been read or refused. Throws StorageError. */
+/** Creates or extends the marker. Call `end` once the data files have been read or rejected. Throws StorageError. */
 export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMark {
   const mark = path.join(member, MARK_FILE);
-  // A full disk leaves an empty mark, and that start has not read anything.
+  // An empty marker means that the disk was full, and that the previous startup read nothing.
   const wasInterrupted = existsSync(mark) && statSync(mark).size > 0;
   try {
     appendFileSync(mark, "\n");

@@ -1,7 +1,7 @@
-// The budget of repairs. A member that is damaged again and again has a bad disk or a bad release, and a further
-// replacement would only hide that.
+// Limits the rate of automatic repairs. Repeated corruption indicates a bad disk or a buggy release, which another
+// replacement would only hide.
 //
-// The file has a line for each recent repair: its time, and the id that was given up.
+// The history file has one line per recent repair, with its time and the ID of the replaced member.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { writeDurably } from "./durable-file.ts";
 import type { DataLayout } from "./layout.ts";
@@ -14,11 +14,11 @@ type Layout = Pick<DataLayout, "repairs">;
 interface Repair {
   /** In ms since 1970. */
   readonly atMs: number;
-  /** In hexadecimal. Undefined: the identity is damaged. */
+  /** The ID of the replaced member in hexadecimal, or undefined if its identity file is corrupt. */
   readonly formerId: string | undefined;
 }
 
-/** The lines of the 24 hours before `nowMs`. One that is unreadable, or from the future, counts among them. */
+/** Returns the history lines from the 24 hours before `nowMs`, including unreadable and future-dated lines. */
 export function recentRepairs(
   layout: Layout,
   nowMs: number,
@@ -28,7 +28,7 @@ export function recentRepairs(
   return lines.filter((line) => line !== "" && !(Date.parse(line.split(" ")[0] ?? "") <= nowMs - DAY_MS));
 }
 
-/** A repair that a crash has interrupted is already paid for. */
+/** Whether the limit allows this repair. A repair that was already counted before a crash is always allowed. */
 export function fitsBudget(layout: Layout, repair: Repair, files: FileSystem): boolean {
   const recent = recentRepairs(layout, repair.atMs, files);
   return recent.length < REPAIRS_PER_DAY_MAX || isAmong(recent, repair);

@@ -5,7 +5,7 @@
 // Node decodes a map as a whole, which is too slow for a member's first log line.
 import { readFileSync } from "node:fs";
 
-/** By the name of a chunk. */
+/** Maps each chunk's file name to the source files that it contains. */
 type SourceIndex = Readonly<Record<string, readonly (readonly [firstLine: number, source: string])[]>>;
 
 let ownIndex: SourceIndex | undefined;

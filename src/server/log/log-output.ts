@@ -35,7 +35,7 @@ export type OutputPlace = "stdout" | "stderr" | { readonly file: string; readonl
 
 interface Target {
   readonly fd: number;
-  /** Whether the system answers EAGAIN where it would block. */
+  /** Whether a write fails with EAGAIN instead of blocking. */
   readonly isNonBlocking: boolean;
 }
 
@@ -90,8 +90,8 @@ export class LogOutput implements DestinationStream {
   }
 
   /**
-   * Flushes synchronously at process exit, when no callback runs any more. False: a write hangs, and with it Node's
-   * exit, which waits for the threads of the pool.
+   * Flushes synchronously at process exit, when callbacks no longer run. Returns false if a write is hung, which would
+   * also hang Node's exit, because Node waits for its pool threads.
    */
   writeLast(): boolean {
     if (this.#inFlight !== undefined && performance.now() - this.#inFlight.since >= HUNG_MS) return false;
@@ -178,7 +178,7 @@ function openFile({ file, mode }: Exclude<OutputPlace, string>): Target {
   mkdirSync(path.dirname(file), { recursive: true });
   const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants;
   const kind = statSync(file, { throwIfNoEntry: false });
-  // A named pipe can be opened for writing alone only while it has a reader; with O_RDWR the lines wait for one.
+  // Opening a named pipe write-only fails unless it has a reader. With O_RDWR, lines are buffered until one appears.
   const access = kind?.isFIFO() === true ? O_RDWR : O_WRONLY;
   const fd = openSync(file, access | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK, mode);
   if (kind === undefined) inheritOwnerNow(file);

@@ -10,7 +10,7 @@ import { type LogLine, openLog } from "./log.ts";
 
 const FULL = "/dev/full"; // every write fails: no space left on device
 
-/** A named pipe, and a descriptor to read from it. It takes 64 KiB. */
+/** A named pipe, and a descriptor to read from it. Its capacity is 64 KiB. */
 function makePipe(t: TestContext): { readonly file: string; readonly reader: number } {
   const file = path.join(temporaryDirectory(), "pipe");
   execFileSync("mkfifo", [file]);

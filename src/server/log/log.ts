@@ -20,7 +20,7 @@ export interface MemberLog {
   /** Resolves when every line is written, or after a second if an output does not take them. */
   written(): Promise<void>;
   /**
-   * For the "exit" event: flushes the queues. False: the disk of a log file hangs, and Node's exit would hang with it.
+   * Flushes the queues in an "exit" handler. Returns false if a log file's disk is hung, which would hang Node's exit.
    */
   writeLast(): boolean;
 }
@@ -34,9 +34,9 @@ export interface LogLine {
   readonly event?: LogEvent | undefined;
 }
 
-/** How the standard streams reach a program that reads them. */
+/** How log lines for standard output and standard error are delivered to a parent program. */
 export type LogReader =
-  /** For a process whose own streams have no reader. It must not block. */
+  /** Receives lines instead of the standard streams, for a process whose streams have no reader. Must not block. */
   | { readonly forward: (line: LogLine) => void }
   /** Returns the text to write to the stream, with its line break. */
   | { readonly frame: (line: LogLine) => string };

@@ -1,4 +1,4 @@
-// The traffic of clients, and their calls by version.
+// Metrics for client traffic in bytes, and for requests by client API version.
 import type { Socket } from "node:net";
 import { Counter, type Registry } from "prom-client";
 
@@ -7,13 +7,13 @@ const VERSIONS_MAX = 32;
 const VERSION = /^\d{1,2}\.\d{1,2}$/;
 const UNKNOWN = "unknown";
 
-/** Bytes since the start. HTTP/2 connections add theirs to the fields; those of HTTP/1.1 are read from the sockets. */
+/** Total client traffic. HTTP/2 connections increment the fields, and HTTP/1.1 traffic is read from the sockets. */
 export class ClientBytes {
   sent = 0;
   received = 0;
   readonly #sockets = new Set<Socket>();
 
-  /** Includes all bytes of a connection, also earlier ones. Further calls for it have no effect. */
+  /** Starts counting a socket's traffic, including bytes already transferred. Repeated calls have no effect. */
   follow(socket: Socket): void {
     if (this.#sockets.has(socket) || socket.destroyed) return;
     this.#sockets.add(socket);

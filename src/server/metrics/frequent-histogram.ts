@@ -49,14 +49,14 @@ export class FrequentHistogram {
     registry.registerMetric(this as unknown as Metric); // a registry uses only `name` and `get` of a metric
   }
 
-  /** Call it once for the same labels. */
+  /** Creates a series. Call it only once for each set of labels. */
   series(labels: Labels): Series {
     const series = new CountedSeries(labels, this.#options.buckets);
     this.#series.push(series);
     return series;
   }
 
-  /** For the registry. */
+  /** Called by the registry at each scrape. */
   get(): object {
     const { name, help } = this.#options;
     const observed = this.#series.filter(

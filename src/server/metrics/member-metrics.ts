@@ -17,7 +17,7 @@ import type { Repairs } from "./repairs.ts";
 /** The current values of all metrics. Counts are since the start. */
 export interface MemberSample {
   readonly status: MemberStatus;
-  /** 0n: no leader is known. */
+  /** The leader's ID, or 0n if no leader is known. */
   readonly leader: bigint;
   readonly isLearner: boolean;
   readonly clusterId: bigint;
@@ -126,7 +126,8 @@ const READINGS: readonly Reading[] = [
     "Used share of the memory for keys; writes stop at 1.",
     ({ spaceUsed }) => spaceUsed.memory,
   ],
-  // etcd's rules divide these by the quota to learn when writes stop. etcd's quota counts its file, and ours the rows.
+  // etcd's alert rules divide these by the quota to predict when writes stop. etcd's quota applies to the file size,
+  // but Keelson's applies to the stored rows, so the row size is reported here.
   ["etcd_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
   ["etcd_mvcc_db_total_size_in_use_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
   ["etcd_debugging_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
@@ -242,11 +243,11 @@ export interface MetricsText {
  */
 export class MemberMetrics {
   readonly registry = new Registry();
-  /** The text that is being written, or was finished in this turn. */
+  /** The scrape result that is being rendered, or that was completed in this event loop iteration. */
   #text: Promise<MetricsText> | undefined;
   /** Undefined while the member starts. */
   #sample: (() => MemberSample) | undefined;
-  /** The sample that the metrics of one text share. Taking it visits every lease and every watch stream. */
+  /** The sample that all metrics of one scrape share, because sampling visits every lease and watch stream. */
   #shared: MemberSample | undefined;
   readonly walSync = new FrequentHistogram(this.registry, {
     name: "etcd_disk_wal_fsync_duration_seconds",
@@ -294,7 +295,7 @@ export class MemberMetrics {
   );
 
   constructor({ versions, droppedLogLines, repairs }: MetricsOptions) {
-    // Also while the member starts, so that one that waits for its peers raises an alert.
+    // Exported during startup too, so that a member that is stuck waiting for its peers triggers an alert.
     const hasLeader: Gauge = new Gauge({
       name: "etcd_server_has_leader",
       help: "1 if the member knows a leader, otherwise 0.",
@@ -343,8 +344,8 @@ export class MemberMetrics {
   }
 
   /**
-   * Requests that overlap, or arrive in one turn of the event loop, share one text. A hundred texts at once would cost
-   * a leader its leadership.
+   * Renders all metrics. Scrapes that overlap or arrive in the same event loop iteration share one result, because
+   * rendering a hundred at once would delay heartbeats enough to cause an election.
    */
   text(): Promise<MetricsText> {
     this.#text ??= this.#write().finally(() => {
@@ -419,7 +420,7 @@ export class MemberMetrics {
     const gauge: Gauge = new Gauge({ name, help, labelNames, registers: [this.registry], collect });
   }
 
-  /** The usual form of a text in Prometheus: a gauge of 1 with the text as a label. */
+  /** Adds a Prometheus info metric: a gauge of 1 that carries a string in a label. */
   #label(name: string, label: string, value: string): void {
     const help = `Always 1; the label ${label} has the value.`;
     new Gauge({ name, help, labelNames: [label], registers: [this.registry] }).set({ [label]: value }, 1);

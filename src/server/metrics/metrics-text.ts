@@ -1,11 +1,11 @@
-// The text of a scrape, written in slices.
+// Renders the Prometheus metrics in short time slices.
 //
-// Problem: the text has over 1,500 series, and takes about 25 ms of CPU time. On a machine so overloaded that a member
-// gets a fortieth of a core, that is a whole election timeout without a heartbeat, at every scrape. etcd's scrapes run
-// beside its heartbeats.
+// A scrape has over 1,500 series, and takes about 25 ms of CPU time. If an overloaded machine gives the member only a
+// fortieth of a core, every scrape would block heartbeats for a whole election timeout. (etcd renders its metrics
+// concurrently with heartbeats.)
 //
-// Idea: let the event loop turn after every few ms. These are ms of the clock, so the slices shrink with the member's
-// share of the CPU.
+// So rendering yields to the event loop every few milliseconds. Slices are measured in elapsed time, so they do less
+// work when the member gets less CPU.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Metric, Registry } from "prom-client";
 
@@ -15,7 +15,7 @@ const STEP_SERIES = 50;
 /** HELP and TYPE. */
 const HEADER_LINES = 2;
 
-/** Returns what `registry.metrics()` does, except that metrics are read in different turns. */
+/** Like `registry.metrics()`, but spreads the work over several event loop iterations. */
 export async function metricsText(registry: Registry, now = () => performance.now()): Promise<string> {
   const families: string[] = [];
   let sliceEnd = now() + SLICE_MS;

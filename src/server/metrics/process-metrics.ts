@@ -1,9 +1,9 @@
-// prom-client's metrics of the process, with our own `nodejs_eventloop_lag_*_seconds`: how late a timer has fired since
-// the last scrape.
+// prom-client's process metrics, with a custom implementation of `nodejs_eventloop_lag_*_seconds`, which measures timer
+// delay since the last scrape.
 //
-// prom-client's timer wakes an idle member 100 times per second. It also reports the timer's interval as lag, so a
-// longer interval would look like a busy event loop. Ours starts at the first scrape: most embedded members never have
-// one.
+// prom-client's timer wakes an idle member 100 times per second. It also counts the timer's interval as lag, so a
+// longer interval would look like a busy event loop. Our timer starts at the first scrape, because most embedded
+// members are never scraped.
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Gauge, type Registry } from "prom-client";
 
@@ -27,7 +27,7 @@ export function collectProcessMetrics(registry: Registry): void {
     const name = `nodejs_eventloop_lag_${statistic}_seconds`;
     const help = `How late a timer has fired since the last scrape: ${statistic}.`;
     registry.removeSingleMetric(name);
-    // A scrape takes several turns, so the first gauge sets them all.
+    // A scrape spans several event loop iterations, so the first gauge sets all values at once.
     return { gauge: new Gauge({ name, help, registers: [registry], ...(at === 0 && { collect }) }), nanoseconds };
   });
   function collect(): void {

@@ -1,11 +1,14 @@
-// The metrics of a member's repairs that outlast its process, and of its waits. They are served during the start, too.
+// Metrics for the repair history on disk, and for the reason why a member is waiting to start. They are also served
+// during startup.
 import { Gauge, type Registry } from "prom-client";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { type DataLayout, movedAsideBytes, recentRepairs } from "../identity/index.ts";
 import { type StepState, WAIT_CAUSES } from "../start/wait-reporter.ts";
 import { addFileGauge } from "./disk-metrics.ts";
 
-/** The files are read at each scrape. `waitCause` returns undefined while the member doesn't wait. */
+/**
+ * Registers the metrics, which read the files at each scrape. `waitCause` returns undefined unless the member waits.
+ */
 export function measureRepairs(registry: Registry, layout: DataLayout, waitCause: () => StepState["cause"]): void {
   addFileGauge(registry, {
     name: "keelson_recent_repairs",

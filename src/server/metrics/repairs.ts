@@ -1,5 +1,5 @@
-// The count of a process's repairs. It outlives a member and its metrics, because a repair may restart the member, or
-// precede it.
+// Counts the automatic repairs in this process. The counts are kept outside MemberMetrics, because a repair may restart
+// the member or happen before it starts.
 import { REPAIR_KINDS, type RepairKind } from "../../db/member/index.ts";
 
 export class Repairs {

@@ -6,7 +6,10 @@ import { FrequentHistogram } from "./frequent-histogram.ts";
 
 type AuthChange = Extract<MemberCommand, { type: "auth" }>["change"]["type"];
 
-/** etcd's names. It doesn't time changes of the membership, and has no rotation of the token key, and no Increment. */
+/**
+ * The `op` labels, named as in etcd. Membership changes and token key rotation are not timed. Increment exists only in
+ * Keelson.
+ */
 const OPS: Readonly<Partial<Record<MemberCommand["type"] | AuthChange, string>>> = {
   put: "Put",
   "delete-range": "DeleteRange",

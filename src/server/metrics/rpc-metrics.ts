@@ -37,7 +37,7 @@ interface RpcObserver {
   readonly receivedBytes: (bytes: number) => void;
 }
 
-/** The calls of one method since the last scrape: prom-client's counters are slow, and calls frequent. */
+/** Buffers one method's counts between scrapes, because prom-client's counters are too slow to update on every call. */
 class MethodCounts {
   readonly labels: Readonly<Record<(typeof LABELS)[number], string>>;
   readonly handled = new Map<number, number>();
@@ -54,7 +54,7 @@ class MethodCounts {
   }
 }
 
-/** `extensive`: with a histogram for each method. */
+/** Registers the RPC metrics, and returns the observer that updates them. `extensive` adds a histogram per method. */
 export function countRpcs(registry: Registry, { extensive }: { readonly extensive: boolean }): RpcObserver {
   const counts = new Map(METHODS.map((method) => [method.path, new MethodCounts(method)]));
   const bytes = new ClientBytes();
@@ -170,7 +170,7 @@ function registerHandling(registry: Registry, counts: readonly MethodCounts[]): 
 
 const RANGE = "/etcdserverpb.KV/Range";
 
-/** etcd's histograms of single kinds of calls. */
+/** Registers etcd's duration histograms for specific request types. */
 function registerDurations(registry: Registry, counts: ReadonlyMap<string, MethodCounts>): void {
   const ranges = new FrequentHistogram(registry, {
     name: "etcd_server_range_duration_seconds",

@@ -1,6 +1,6 @@
 // An HTTP/1.1 client for one connection to a peer port, with one request at a time.
 //
-// The client of node:http doesn't fit. `keelson/testing` runs this code in its users' tests, where libraries such as
+// The node:http client is unsuitable. `keelson/testing` runs this code in its users' tests, where libraries such as
 // nock and msw intercept every request of that module. And `fetch` refuses ports that browsers refuse, such as 6000.
 import type { Duplex } from "node:stream";
 
@@ -20,7 +20,7 @@ export interface HttpResponse {
 
 /** Twice the size of the longest recording (src/server/ui/recorder.ts), and far more than a list of members. */
 const RECEIVED_BYTES_MAX = 4 * 1024 * 1024;
-/** For the headers together, and for the line before a chunk. */
+/** The size limit for the header section, and for each chunk size line. */
 const HEAD_BYTES_MAX = 16_384;
 const CRLF = "\r\n";
 

@@ -1,4 +1,4 @@
-// The requests on the peer port, from the caller's side. peers.ts answers them.
+// The client side of the HTTP requests on the peer port. peers.ts serves them.
 export { ANNOUNCE_PATH, announce, JOIN_PATH, requestJoin } from "./join-requests.ts";
 export { areSameAddresses, type Resolve } from "./peer-address.ts";
 export { ask, type PeerAccess } from "./peer-request.ts";

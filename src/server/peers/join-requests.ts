@@ -11,8 +11,8 @@ export const ANNOUNCE_PATH = "/announce";
 export const UNFIT_PATH = "/unfit";
 
 /**
- * The leader commits up to three entries. A newcomer that gave up sooner would replace each id that it was about to
- * get.
+ * The leader commits up to three entries per join. With a shorter timeout, each retry could replace the member ID that
+ * the previous attempt was about to receive.
  */
 const JOIN_TIMEOUT_MS = 30_000;
 
@@ -51,10 +51,12 @@ const outcomeSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("refused"), reason: z.string().transform(printable), isSurplus: z.boolean().optional() }),
 ]);
 
-/** The leader's request to a member to have itself replaced. */
+/** A notice from the leader that tells a member to request its own replacement. */
 export type UnfitNotice = z.infer<typeof noticeSchema>;
 
-/** Undefined: the leader didn't answer. It may have carried out the request. */
+/**
+ * Asks the leader to add this member. Returns undefined if there is no response, in which case the outcome is unknown.
+ */
 export async function requestJoin(
   leader: Peer,
   request: JoinRequest,
@@ -89,7 +91,7 @@ export function unfitNoticeIn(body: string): UnfitNotice | undefined {
 /** Undefined if the body is invalid. */
 export function joinRequestIn(body: string): JoinRequest | undefined {
   const request = parseJson(body, requestSchema);
-  // The leader marks an id as used by its name, so that must not be empty.
+  // The leader marks a member ID as used by setting its name, so the name must not be empty.
   return request && { ...request, name: request.name || request.peerUrls.join(), replaces: request.replaces };
 }
 
@@ -98,7 +100,7 @@ export function announcerIn(body: string): Announcement | undefined {
   return parseJson(body, announcementSchema);
 }
 
-/** Tries the URLs in turn, until one answers. */
+/** Tries the peer's URLs in order until one responds. */
 async function post(
   { peerUrls }: Pick<Peer, "peerUrls">,
   path: string,

@@ -1,4 +1,4 @@
-// A forwarded request to transfer leadership. A member that doesn't lead sends it to the leader's peer port.
+// A forwarded request to transfer leadership. A follower sends it to the leader's peer port.
 //
 //   POST /leader?to=10501334649042878790
 //   200  {"outcome":"started"}
@@ -12,7 +12,7 @@ const PATH = "/leader";
 const OUTCOMES = ["started", "not-leader", "bad-target"] as const satisfies readonly TransferOutcome[];
 const schema = z.object({ outcome: z.enum(OUTCOMES) });
 
-/** Resolves with "not-leader" if the member at these URLs doesn't answer, or doesn't support the request. */
+/** Resolves with "not-leader" if the member at these URLs doesn't respond, or doesn't support the request. */
 export async function requestTransfer(
   peerUrls: readonly string[],
   target: MemberId,
@@ -26,7 +26,7 @@ export async function requestTransfer(
   return "not-leader";
 }
 
-/** The answer to a POST; undefined: it is another request. */
+/** Handles POST /leader, and returns the JSON response. Returns undefined for any other request. */
 export function answerToPost(
   { pathname, searchParams }: URL,
   transfer: (to: MemberId) => TransferOutcome | undefined,

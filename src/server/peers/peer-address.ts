@@ -2,7 +2,7 @@
 // its addresses. The scheme counts, because an https:// port refuses a caller without TLS.
 import { RESOLVER } from "../../platform/dns/index.ts";
 
-/** Resolves with the addresses of a host name; with none if it is unknown. */
+/** Returns the addresses of a host name, or an empty list if it is unknown. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
 
 /**

@@ -1,4 +1,4 @@
-// HTTP on the peer port: for members that want to join, and for the cluster page of another member.
+// Serves HTTP on the peer port, for joining members and for the web UI of other members.
 
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -32,15 +32,16 @@ const ONLY_COMMENT =
 /** An admitted request. */
 interface Admitted {
   /**
-   * The caller has proved the secret, or shown a certificate of the CA. Others are admitted only to a port that doesn't
-   * require either.
+   * Whether the caller authenticated with the shared secret or a CA-signed certificate. Unauthenticated callers are
+   * accepted only if the port requires neither.
    */
   readonly isAuthenticated: boolean;
   /**
-   * The caller has proved only a comment of the secret's file, which is enough for a member, but not for a newcomer.
+   * Whether the caller authenticated only with a comment line of the secret file, which older releases treat as a
+   * secret. This is sufficient for an existing member, but not for joining.
    */
   readonly isByComment?: boolean;
-  /** Returns headers by which the caller recognizes this member. */
+  /** Returns the headers that authenticate the response to the caller. */
   readonly proof: (body: string) => OutgoingHttpHeaders;
 }
 
@@ -48,8 +49,8 @@ interface Admitted {
 type Reply = string | { readonly status: number; readonly text: string };
 
 /**
- * Serves HTTP connections to the peer port. `self` is what the member reports about itself; undefined: it is still
- * starting. If the members share a secret, callers must prove that they know it.
+ * Returns a handler for HTTP connections to the peer port. `self` returns the member's report, or undefined during
+ * startup. If a shared secret is configured, callers must authenticate with it.
  */
 export function servePeerHttp(self: () => RemoteMember | undefined, options: GuardOptions): (socket: Socket) => void {
   const guard = new Guard(options);
@@ -99,11 +100,11 @@ export interface GuardOptions {
   readonly runtime?: Runtime;
   readonly refused: (address: string, reason: string) => void;
   /**
-   * Answers a request of another member's cluster page, as JSON; undefined: the path is unknown, or this member is
-   * still starting.
+   * Handles a request from another member's web UI, and returns JSON. Returns undefined if the path is unknown or this
+   * member is still starting.
    */
   readonly answerGet: (url: URL) => Promise<string> | string | undefined;
-  /** Executes another member's POST, and returns the answer as JSON; undefined as above. */
+  /** Like `answerGet`, for a POST from another member. */
   readonly answerPost: (url: URL) => string | undefined;
   /** The handlers of a member with --initial-cluster-state=auto. */
   readonly auto?: AutoHandlers | undefined;
@@ -126,7 +127,7 @@ class Guard {
     this.#options = options;
   }
 
-  /** Admits the caller, or returns headers that ask for a proof. */
+  /** Authenticates the caller, or returns the headers of a challenge. */
   admit(
     { url = "", headers, socket }: IncomingMessage,
     body: string,
@@ -194,8 +195,8 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
 }
 
 /**
- * Whether the answer could make the caller a member. The list of members does so while a cluster is forming, or has a
- * member that has never started: a newcomer finds its place there.
+ * Whether the response could let the caller join the cluster. This includes the member list while the cluster is
+ * forming or has an unstarted member, because a joining member takes its identity from that list.
  */
 function couldAdmit(url: string | undefined, self: RemoteMember | undefined): boolean {
   if (url !== MEMBERS_PATH || self === undefined) return url === JOIN_PATH;

@@ -4,9 +4,9 @@
 //   GET /members   authorization: Keelson RANDOM_A
 //   401            www-authenticate: Keelson RANDOM_B
 //   GET /members   authorization: Keelson RANDOM_A PROOF       on the same connection
-//   200            authentication-info: Keelson PROOF          which covers the answer
+//   200            authentication-info: Keelson PROOF          which covers the response
 //
-// The proof of a request with a body also covers its path and body. A man in the middle could otherwise turn a question
+// The proof of a request with a body also covers its path and body. A man in the middle could otherwise turn a query
 // into a request to join.
 
 import type { Socket } from "node:net";
@@ -25,19 +25,19 @@ const TIMEOUT_MS = 2000;
 const REASON_CHARS_MAX = 300;
 const SCHEME = "Keelson";
 
-/** How this member reaches the others, and how they recognize each other. */
+/** The transport and credentials for connecting to peers. */
 export interface PeerAccess {
   readonly sockets: PeerSockets;
   /** Default: Node's. */
   readonly runtime?: Runtime;
-  /** The current secret; undefined: the cluster has none. */
+  /** Returns the current shared secret, or undefined if none is configured. */
   readonly secret: () => ClusterSecret | undefined;
   /**
-   * The caller has no place in a cluster yet, so it proves only its real secret: an older member would admit it by a
-   * comment.
+   * Set if the caller has not joined a cluster yet. It then authenticates only with the real secret, because an older
+   * member would also accept a comment line of the secret file.
    */
   readonly isNewcomer?: boolean;
-  /** There is a member at `host`, but it refuses this one, or this one refuses it. `reason`: one line. */
+  /** Called with a one-line reason if `host` is reachable, but either side rejects the other. */
   readonly refused?: (host: string, reason: string) => void;
 }
 
@@ -116,12 +116,12 @@ export function coveredParts(path: string, body: string): readonly Buffer[] {
   return body === "" ? [] : [Buffer.from(path), Buffer.from(body)];
 }
 
-/** The value of a header with these bytes. */
+/** Encodes byte strings as the value of an authentication header. */
 export function credentials(...values: readonly Uint8Array[]): string {
   return [SCHEME, ...values.map((value) => Buffer.from(value).toString("hex"))].join(" ");
 }
 
-/** The bytes in such a header; none if it is for something else. */
+/** Decodes an authentication header. Returns an empty list if the header uses another scheme. */
 export function credentialsIn(header: string | undefined): readonly Buffer[] {
   const [scheme, ...values] = (header ?? "").split(" ");
   return scheme === SCHEME ? values.map((value) => Buffer.from(value, "hex")) : [];

@@ -1,4 +1,5 @@
-// GET /process on the peer port: the random id of the process that answers. It shows whom a peer URL leads to.
+// GET /process on the peer port returns the random ID of the responding process. It is used to verify which process a
+// peer URL reaches.
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { JoinRequest } from "../../db/join/index.ts";
@@ -9,10 +10,10 @@ export const PROCESS_PATH = "/process";
 
 const schema = z.object({ processId: decimalId, peerClusterId: decimalId, memberId: decimalId });
 
-/** Until the process has an identity, its cluster is 0. */
+/** The response. `peerClusterId` is 0 until the process has an identity. */
 export type RemoteProcess = z.infer<typeof schema>;
 
-/** The answers that arrive in time. Only processes with --initial-cluster-state=auto answer. */
+/** Queries all URLs, and returns the timely responses. Only processes with --initial-cluster-state=auto respond. */
 export async function askProcesses(
   peerUrls: readonly string[],
   access: PeerAccess & { readonly timeoutMs?: number },
@@ -21,14 +22,14 @@ export async function askProcesses(
   return texts.flatMap((text) => parseJson(text, schema) ?? []);
 }
 
-/** Calls a newcomer's peer URLs, for `addressRefusal`. */
+/** Returns the IDs of the processes at a joining member's peer URLs, which `addressRefusal` then checks. */
 export async function callBack(
   { peerUrls, processId }: JoinRequest,
   access: PeerAccess,
 ): Promise<readonly (bigint | undefined)[]> {
   const processes = await askProcesses(peerUrls, access);
   if (processes.length > 0 || processId !== undefined) return processes.map((process) => process.processId);
-  // A newcomer of an earlier release can show only that a process like itself runs there.
+  // Earlier releases have no process ID, so only check that some member responds at those URLs.
   return (await askEach(peerUrls, "/version", access)).map(() => undefined);
 }
 

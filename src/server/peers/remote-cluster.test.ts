@@ -7,7 +7,7 @@ import { TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { ask } from "./peer-request.ts";
 import { askBy, MEMBERS_PATH, withDecimalIds } from "./remote-cluster.ts";
 
-/** Some of those that `fetch` refuses, as browsers do. */
+/** Ports that `fetch` blocks, as browsers do. */
 const REFUSED_PORTS = [10_080, 6000, 6566, 6667];
 
 test("a member is asked whatever its port is", async (t) => {

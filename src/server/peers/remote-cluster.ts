@@ -30,9 +30,9 @@ export interface RemoteMember extends ClusterOrigin {
   readonly tokens?: readonly string[] | undefined;
   /** Absent before release 0.4. See IdentifiedReport. */
   readonly corrupt?: readonly bigint[] | undefined;
-  /** Present if the directory has moved, and takes no part in its cluster. */
+  /** Present if the member's peer URLs have changed, and it is not participating in its cluster. */
   readonly moved?: Omit<MovedReport, "type" | "clusterId" | "epoch"> | undefined;
-  /** The log has forked. See ForkedReport. */
+  /** Whether the member's log has diverged. See ForkedReport. */
   readonly hasForked?: boolean | undefined;
   /** Present if the process runs with `auto`, and has no identity yet. See EmptyReport. */
   readonly seen?: readonly bigint[] | undefined;
@@ -78,7 +78,7 @@ const schema = z.object({
   members: memberList,
 });
 
-/** The report as the rules of db/join take it. */
+/** Converts a response to the report type that db/join uses. */
 export function reportIn(remote: RemoteMember | undefined): PeerReport | undefined {
   if (remote === undefined) return undefined;
   const { clusterId, epoch, memberId, seen, moved, voters = [], isLeader = false, servesJoin = false } = remote;
@@ -88,7 +88,7 @@ export function reportIn(remote: RemoteMember | undefined): PeerReport | undefin
   return { ...remote, type: "member", voters, isLeader, servesJoin };
 }
 
-/** JSON for the peer port. */
+/** Serializes a message as JSON, with bigint IDs as decimal strings. */
 export function withDecimalIds(message: object): string {
   return JSON.stringify(message, (_, value: unknown) => (typeof value === "bigint" ? `${value}` : value));
 }
@@ -119,7 +119,7 @@ async function askPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMembe
   return text === undefined ? undefined : parseJson(text, schema);
 }
 
-/** Returns the first answer from any of a member's URLs. */
+/** Returns the first response from any of a member's URLs. */
 export function askMemberBy(
   ask: AskPeers,
 ): (member: Pick<ClusterMember, "peerUrls">) => Promise<RemoteMember | undefined> {

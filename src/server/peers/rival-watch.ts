@@ -1,21 +1,22 @@
-// The search for another cluster that claims this member. db/join/rival.ts has the rule.
+// Detects a rival: another cluster that also lists this member, and takes precedence over the member's own cluster.
+// db/join/rival.ts defines the precedence.
 import type { Clock, Timer } from "../../base/index.ts";
 import { type Claimed, findRival, type Peer, type PeerReport, sharesUrl } from "../../db/join/index.ts";
 import { type EventLog, idText } from "../../db/member/index.ts";
 
 const INTERVAL_MS = 500;
-/** A rival still counts for this long after its last answer, so that its elections and restarts change nothing. */
+/** A conflict persists for this long after the rival's last response, so that it survives elections and restarts. */
 const RIVAL_MS = 10_000;
-/** The lifetime of an announcement, and of a round's result. */
+/** How long an announcement or a polling result stays valid. */
 const RECENT_MS = 5000;
 const ANNOUNCERS_MAX = 16;
 
 interface RivalWatchPorts {
   readonly clock: Clock;
   readonly log: Pick<EventLog, "info" | "error">;
-  /** Undefined while this member has no leader. It isn't ready then anyway. */
+  /** Returns this member's state, or undefined while it has no leader, in which case it is not ready anyway. */
   readonly self: () => Claimed | undefined;
-  /** The other members of --initial-cluster that it isn't connected to. */
+  /** Returns the other members of --initial-cluster that this member is not connected to. */
   readonly silentSeeds: () => readonly Peer[];
   /** Never rejects. */
   readonly ask: (peer: Peer) => Promise<PeerReport | undefined>;
@@ -38,7 +39,10 @@ export class RivalWatch {
     return this.#rival !== undefined;
   }
 
-  /** Why this member must not be ready. Without a recent round, it first waits for one, which takes up to 2 s. */
+  /**
+   * Describes the conflict that makes this member not ready, or returns undefined if there is none. If the last polling
+   * result is stale, first polls again, which takes up to 2 s.
+   */
   async conflict(): Promise<string | undefined> {
     if (this.#ports.clock.now() - this.#askedMs > RECENT_MS) await this.#look();
     return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader claims this member`;
@@ -62,7 +66,10 @@ export class RivalWatch {
     return this.#round;
   }
 
-  /** Fewer silent seeds than running voters can't be a rival by themselves, so a healthy cluster asks no one. */
+  /**
+   * Returns the peers to poll. Disconnected initial members can take precedence only if they are at least as many as
+   * the running voters, so a healthy cluster polls no peers.
+   */
   #suspects(): readonly Peer[] {
     const { self, silentSeeds } = this.#ports;
     const own = self();

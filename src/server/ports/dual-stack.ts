@@ -1,7 +1,7 @@
-// The IPv6 half of 0.0.0.0. In Go, and so in etcd, that address means every address of both families.
+// Adds IPv6 listeners for 0.0.0.0. In Go, and so in etcd, that address means all IPv4 and IPv6 addresses.
 //
-// IPv6 gets a socket of its own. On a shared one, IPv4 clients would appear in the logs as ::ffff:10.0.0.1, and a port
-// that is taken for IPv6 only would keep the member from starting.
+// IPv6 gets a separate socket. With a dual-stack socket, IPv4 clients would appear in the logs as ::ffff:10.0.0.1, and
+// a port that is in use for IPv6 only would prevent the member from starting.
 import { isIPv6 } from "node:net";
 import type { EventLog } from "../../db/member/index.ts";
 import type { ParsedUrl } from "../config/values.ts";
@@ -19,8 +19,9 @@ const ALL_OF_IPV6 = { host: "::", ipv6Only: true };
 const UNSUPPORTED = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
 
 /**
- * The URLs, followed by an IPv6 twin of each that has 0.0.0.0 and a fixed port. There is no twin if another URL names
- * an IPv6 address for that port, or if the machine has no IPv6. Any other reason is logged.
+ * Returns the URLs, plus an IPv6 listener for each URL with the host 0.0.0.0 and a fixed port. The IPv6 listener is
+ * omitted if another URL has an IPv6 address for that port, or if the machine has no IPv6. Any other failure to listen
+ * on IPv6 is logged.
  */
 export async function probeIpv6Twins(
   urls: readonly ParsedUrl[],

@@ -64,7 +64,7 @@ test("a Unix socket replaces one that a killed process left, but none in use, an
   assert.equal(existsSync(socketFile), true);
 });
 
-/** As a process does that is killed while it listens. */
+/** Leaves a stale socket file behind by killing a listening process. */
 async function leaveSocket(file: string): Promise<void> {
   const program = `require("node:net").createServer().listen(${JSON.stringify(file)}, () => process.kill(process.pid, "SIGKILL"))`;
   await once(spawn(process.execPath, ["-e", program]), "close");

@@ -30,7 +30,7 @@ const BACKLOG = 65_535;
 /** Descriptors reserved for files and peers: a member that can't open its next log file must stop. */
 const RESERVED_FILES = 150;
 const CONNECTIONS_MIN = 16;
-/** Below this share of the limit, the next refusal counts as a first one again. */
+/** Once the connection count drops below this fraction of the limit, the next refusal is logged again. */
 const RECOVERED_SHARE = 0.9;
 
 /** The number of client connections that this process's limit for open files allows. */
@@ -39,8 +39,8 @@ function connectionsAllowed(): number {
 }
 
 /**
- * A connection was closed because there are `connectionsMax`. `isFirst`: the first refusal since the count was well
- * below the limit.
+ * Called when a connection is closed because `connectionsMax` was reached. `isFirst` is true for the first refusal
+ * since the count was well below the limit.
  */
 export type RefusalReport = (refusal: { readonly isFirst: boolean; readonly connectionsMax: number }) => void;
 
@@ -152,7 +152,7 @@ export class Listeners {
 
   #closed(socket: Socket): void {
     this.#sockets.delete(socket);
-    // Not immediately: clients that come and go around the limit would fill the log.
+    // Hysteresis: otherwise a connection count that hovers around the limit would flood the log.
     if (this.#sockets.size <= RECOVERED_SHARE * this.#connectionsMax) this.#isFull = false;
   }
 }

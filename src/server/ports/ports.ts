@@ -11,7 +11,7 @@ export interface ClientPorts {
   readonly metrics: Listeners;
 }
 
-/** They share the descriptors that are left for clients (listeners.ts). */
+/** Metrics connections use the same file descriptor budget as clients (listeners.ts). */
 const METRICS_CONNECTIONS_MAX = 32;
 
 /** Throws ServerConfigError if a port cannot be opened. */

@@ -3,9 +3,9 @@ import { isIPv4 } from "node:net";
 import type { ParsedUrl } from "../config/values.ts";
 
 /**
- * The advertised URLs that can't lead to the member, because it listens on loopback only and they name another host.
- * Any other listener may be behind a name or a translated address, so nothing is known then. Ports aren't compared, for
- * the same reason.
+ * Returns the advertised URLs that are unreachable because the member listens only on loopback and they name another
+ * host. Returns none for any other listener, which may be behind DNS or NAT. Ports are not compared, for the same
+ * reason.
  */
 export function unreachableUrls(listening: readonly ParsedUrl[], advertised: readonly string[]): readonly string[] {
   if (!listening.every(({ url }) => isLoopback(url))) return [];
@@ -19,7 +19,7 @@ export function isLoopback(url: string): boolean {
   return host === "localhost" || (isIPv4(host) && host.startsWith("127."));
 }
 
-/** Whether the URL names the host of the default addresses, in any spelling. */
+/** Whether the URL's host is localhost or an equivalent, such as 127.0.0.1 or [::1]. */
 export function isLocalhost(url: string): boolean {
   return hostOf(url) === "localhost";
 }

@@ -2,7 +2,7 @@
 //
 // Buffers lie outside V8's heap, and V8 collects old ones only after they have grown by 64 MiB. A large value is copied
 // several times on its way to the disk, so a burst of puts leaves that much garbage within a second. A container of
-// 256 MiB has no room for it beside its keys.
+// 256 MiB cannot hold that much in addition to its keys.
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 

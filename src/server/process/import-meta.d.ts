@@ -1,6 +1,6 @@
-// The addition to `import.meta` of scripts/bundle/cached-start.mjs.
+// Declares the property that scripts/bundle/cached-start.mjs adds to `import.meta`.
 
 interface ImportMeta {
-  /** Saves the code that V8 has compiled so far, for later starts. Only a program with a code cache has it. */
+  /** Saves V8's compiled code for later startups. Defined only if the program runs with a code cache. */
   readonly saveCode?: () => void;
 }

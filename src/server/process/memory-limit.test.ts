@@ -14,7 +14,7 @@ const AMPLE: ProcessLimits = {
 const LIMITS = ["heap", "memory", "data", "addressSpace"] as const;
 const { config } = loadConfig([], {});
 
-/** The one figure that a message asks for. */
+/** Extracts the required size from an error message, which must contain exactly one. */
 function neededBytes(message: string): number {
   const [figure, ...others] = message.matchAll(/to at least (\d+) MiB/g);
   assert.ok(figure !== undefined && others.length === 0, message);

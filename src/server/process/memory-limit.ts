@@ -1,11 +1,11 @@
 // A member's memory budget, derived from the limits of its process. Beyond a limit, Node or the kernel kills the
 // process, and does so again at every start.
 //
-// Each limit of the process pays for the member's own memory first, and the rest is divided. In a container of 512 MiB:
+// The member's base memory is subtracted from each limit first, and the rest is divided. In a container of 512 MiB:
 //
 //   128 MiB   program, caches, and V8's space for new objects
 //   192 MiB   the store: keys may fill 60 % of it (db/replica/writes/quota.ts)
-//   192 MiB   what only the container counts: garbage until V8 collects it, the log, pending proposals, and the buffers
+//   192 MiB   counted only by the container: uncollected garbage, the log, pending proposals, and the buffers
 //             of clients
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
@@ -21,13 +21,13 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 
 const MIB = 1024 * 1024;
-/** The heap of a member without keys: program, caches, requests and answers. */
+/** The heap of a member without keys: program, caches, requests and responses. */
 const OWN_HEAP_BYTES = 64 * MIB;
 /** The total memory of a member without keys. */
 const OWN_BYTES = 128 * MIB;
 /** `ulimit -d` also counts what Node reserves for code and for the stacks of threads. */
 const RESERVED_DATA_BYTES = 832 * MIB;
-/** A member needs at least this much for its store, outside the heap's limit. */
+/** The minimum store budget that every limit except the heap limit must allow. */
 const STORE_BYTES_MIN = 32 * MIB;
 /** The maximum of `bufferBytes` and `writeBytes`. */
 const BUFFER_BYTES_MAX = 128 * MIB;
@@ -51,7 +51,7 @@ export interface ProcessLimits {
   readonly addressSpace: number;
 }
 
-/** The shares of a member, in bytes. */
+/** How a member's memory is divided, in bytes. */
 export interface MemoryBudget {
   /** SpaceLimits.memoryBytesMax. */
   readonly storeBytes: number;
@@ -102,7 +102,7 @@ export function memoryBudget(limits = processLimits()): MemoryBudget {
   const bufferBytes = Math.max(STORE_BYTES_MIN, Math.min(...OF_PROCESS.map(storeBytesBy))) / 4;
   return {
     storeBytes: Math.floor(Math.max(MIB, Math.min(...rules.map(storeBytesBy)))),
-    // While it opens a store, a member needs about half of its own memory, and makes little garbage.
+    // While it opens a store, a member needs about half of its base memory, and makes little garbage.
     capacityBytes: Math.min(...rules.map(({ limit, ownBytes }) => limits[limit] - ownBytes / 2)),
     bufferBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes)),
     writeBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes / 2)),
@@ -128,7 +128,7 @@ export function fitToLimits(
   return { config: { ...config, quotaBytes }, warnings: [warning] };
 }
 
-/** Adds the limits under which a member opens that store and accepts writes. */
+/** Extends the error message with the limits that are needed to open the store and accept writes. */
 export function explainTooLarge({ message, memoryBytes }: StoreTooLargeError, limits = processLimits()): string {
   const steps = stepsFor(memoryBytes / STORE_SHARE, [HEAP, ...OF_PROCESS], limits);
   return `${message}; raise ${steps.join(", and ")}`;

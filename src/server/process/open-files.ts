@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import * as z from "zod";
 
-/** Undefined: there is no limit. */
+/** Returns the soft limit on open files, or undefined if it is unlimited. */
 export function openFilesMax(): number | undefined {
   const limit = /^Max open files\s+(\S+)/m.exec(readOr(() => readFileSync("/proc/self/limits", "utf8"), ""))?.[1];
   if (limit === undefined) return reportedLimit();
@@ -20,7 +20,7 @@ function reportedLimit(): number | undefined {
   return reported.limit;
 }
 
-/** 0 outside Linux. */
+/** Returns the number of open file descriptors, or 0 outside Linux. */
 export function openFiles(): number {
   return readOr(() => readdirSync("/proc/self/fd").length, 0);
 }

@@ -9,10 +9,10 @@ const eventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("ready") }),
 ]);
 
-/** `member` is an id in hexadecimal digits; "0": there is no leader. */
+/** `member` is a hexadecimal ID. In a "leader" event, "0" means that there is no leader. */
 export type MemberEvent = z.infer<typeof eventSchema>;
 
-/** Undefined if the message is no event of a member. */
+/** Parses an IPC message. Returns undefined if it is not a member event. */
 export function parseMemberEvent(message: unknown): MemberEvent | undefined {
   return eventSchema.safeParse(message).data;
 }

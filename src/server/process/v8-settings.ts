@@ -13,16 +13,17 @@ const FLAGS = [
 ];
 
 /**
- * V8 gives a function to Maglev, its quick optimizer, after 400 calls, and 500 since a call last brought a new type. A
- * lightly used member would run unoptimized for hours. The first flag alone changes nothing. V8 prints an error for a
- * flag that it doesn't know, so add a version when the test finds the flags in it.
+ * By default, V8 compiles a function with Maglev, its mid-tier optimizer, after 400 calls and 500 calls without new
+ * type feedback. A lightly used member would run unoptimized for hours. The first flag has no effect without the
+ * second. V8 prints an error for an unknown flag, so add a V8 version here only after the test confirms that it
+ * supports the flags.
  */
 const EARLY_OPTIMIZATION = {
   flags: [
     "--invocation-count-for-maglev=30",
     "--minimum-invocations-after-ic-update=30",
-    // V8's threads free a finished compilation only when no other waits. Under a burst of first requests, up to 50 MiB
-    // would pile up, which malloc then keeps.
+    // V8's threads free a finished compilation only when the queue is empty. Under a burst of first requests, up to
+    // 50 MiB would pile up, which malloc then keeps.
     "--no-maglev-destroy-on-background",
   ],
   v8: /^1[34]\./,

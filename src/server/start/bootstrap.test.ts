@@ -73,7 +73,7 @@ test("a first member without data reports that the others belong to another clus
   const other = { clusterId: 0xabcn, memberId: ids[1], isBlank: false, members: [] };
   let isDone = false;
   const options = { log: pino({}, { write: resolve }), onWaiting: () => undefined };
-  // Its own cluster in the end, so that it stops asking.
+  // Finally respond with the expected cluster, so that the member stops polling.
   const ask = () =>
     Promise.resolve(isDone ? { ...clusterWith({ clientUrls: [] }), memberId: ids[1], isBlank: true } : other);
   const begun = awaitFirstStart(config("unused"), options, { ask });

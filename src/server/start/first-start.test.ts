@@ -7,7 +7,7 @@ const CLUSTER = 7n;
 
 interface Process {
   readonly id: bigint;
-  /** Of the first release: begins at once, and does not say whether it is blank. */
+  /** Whether the member runs the first release, which starts immediately and does not report whether it is empty. */
   readonly isOld: boolean;
   state: "off" | "waiting" | "begun" | "published";
 }
@@ -16,9 +16,9 @@ function firstMember({ id }: Process): FirstMember {
   return { id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${id}`] };
 }
 
-/** A member's answer, given the members that are published. */
+/** Returns a member's response to GET /members. */
 function answerOf({ id, isOld, state }: Process, cluster: readonly Process[]): RemoteMember | undefined {
-  // A member of the first release opens its peer port only when it has begun.
+  // A member of the first release opens its peer port only after it has bootstrapped.
   if (state === "off" || (isOld && state === "waiting")) return undefined;
   const members = cluster.map((member) => {
     const isKnown = state === "published" && member.state === "published";
@@ -35,7 +35,7 @@ function verdict(self: Process, cluster: readonly Process[]): ReturnType<typeof 
   return verdictOn(self.id, others.map(firstMember), { answers });
 }
 
-/** Lets every member ask until nothing changes; a majority that has begun elects a leader, and publishes. */
+/** Polls until nothing changes. Once a majority has started, it elects a leader and publishes its client URLs. */
 function settle(cluster: readonly Process[]): void {
   for (let changed = true; changed; ) {
     changed = false;
@@ -87,7 +87,7 @@ test("a member that lost its data never begins while a member that knows of it a
   }
 });
 
-/** The verdict of member 1 of three, when member 2 answers this and member 3 nothing. */
+/** Returns the verdict of member 1 of three, if member 2 sends this response and member 3 sends none. */
 function verdictAfter(answer: Partial<RemoteMember>, { hasForeign = false } = {}): ReturnType<typeof verdictOn> {
   const others = [2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [] }));
   const whole = { clusterId: CLUSTER, memberId: 2n, isBlank: false, members: [], ...answer };

@@ -1,4 +1,5 @@
-// The file of a lone member's note about its leases, and the clock of the machine's boot. See BootFile.
+// Implements BootFile: a file in which a single-member cluster saves its lease times, and a clock that counts from the
+// machine's boot.
 import { execFileSync } from "node:child_process";
 import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -13,19 +14,19 @@ export function bootFileIn({ member }: DataLayout): BootFile {
   return {
     boot: currentBoot(),
     bootMs: () => Number(process.hrtime.bigint()) / 1e6,
-    // A shorter text leaves the end of a longer one behind it.
+    // Read only the first line, because an in-place overwrite may leave the tail of longer content behind.
     read: () => (existsSync(file) ? readFileSync(file, "utf8").replace(/(?<=\n).*/s, "") : undefined),
     write(text) {
       try {
         overwrite(file, text);
       } catch {
-        rmSync(file, { force: true }); // without a note, leases get their whole TTL
+        rmSync(file, { force: true }); // without the file, leases restart with their full TTL
       }
     },
   };
 }
 
-/** In place, because ext4 flushes a file that is truncated or renamed over another. */
+/** Overwrites in place, because ext4 flushes a file that is truncated or renamed over another. */
 function overwrite(file: string, text: string): void {
   const descriptor = openSync(file, constants.O_WRONLY | constants.O_CREAT, 0o600);
   inheritOwnerNow(file);
@@ -36,9 +37,12 @@ function overwrite(file: string, text: string): void {
   }
 }
 
-/** Containers share the monotonic clock of their machine, unless their namespace of time shifts it. */
+/**
+ * Identifies the current boot, or returns undefined if that is impossible. The result includes the time namespace
+ * offsets, which can shift a container's monotonic clock.
+ */
 function currentBoot(): string | undefined {
-  // Their hrtime begins with the process.
+  // In Bun and Deno, hrtime counts from process start instead of from boot.
   if (process.versions["bun"] !== undefined || process.versions["deno"] !== undefined) return undefined;
   try {
     if (process.platform === "darwin")

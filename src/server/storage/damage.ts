@@ -1,11 +1,11 @@
-// The errors of a start that prove the member's files damaged, as opposed to a failing or full disk.
+// Distinguishes startup errors that indicate corrupt data files from those caused by a failing or full disk.
 import { CorruptionError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
-/** The log existed, and has disappeared. */
+/** Thrown if a member that once had a WAL no longer has one. */
 export class LostLogError extends ServerConfigError {}
 
-/** The damage that an error reports, in words and without advice. Undefined: it reports none. */
+/** Describes the corruption that an error reports, without advice. Returns undefined for other errors. */
 export function damageIn(error: unknown): string | undefined {
   if (error instanceof CorruptionError) return error.damage;
   return error instanceof LostLogError ? "the log is missing" : undefined;

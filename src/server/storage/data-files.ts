@@ -1,4 +1,4 @@
-// The storage of a member in its data directory: the log, the engines, and the marks in the identity file.
+// Opens a member's storage: the WAL, the storage engines, and the status flags in the identity file.
 
 import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
@@ -33,7 +33,7 @@ interface LogFiles extends DiskReader, Pick<MemberStorage, "openDisk"> {
   close(): Promise<void>;
 }
 
-/** The port to the log's files and the store's engines. node-storage.ts implements it for a server. */
+/** The interface to the WAL files and the storage engines. node-storage.ts implements it for a server. */
 export interface StorageAdapters {
   readonly scheduler: ApiHost["scheduler"];
   /** See ReplicaStorage.capacityBytes. */
@@ -45,7 +45,7 @@ export interface StorageAdapters {
     directory: string,
     options: { readonly identity: Identity; readonly onFailure: (error: StorageError) => void },
   ): MemberStorage["engines"] & { close(): Promise<void> };
-  /** Throws StorageError if a member with its files there would soon fail to write. */
+  /** Throws StorageError if the directory has too little free space to run a member. */
   requireFreeSpace(directory: string): void;
   /** Replaces a small file atomically and durably, without blocking the event loop. */
   replaceFile(file: string, text: string): Promise<void>;
@@ -57,7 +57,7 @@ export interface DataFiles {
   recorded(): RecordedMembership;
   /** The log as it was found, before --force-new-cluster. */
   readonly recovered: Recovered;
-  /** This start has made the member the only one of its cluster. */
+  /** Whether this startup forced a new single-member cluster. */
   readonly isForced: boolean;
 }
 
@@ -68,7 +68,7 @@ interface DataFilesOptions {
   readonly runtime: Runtime;
   readonly files: FileSystem;
   readonly adapters: StorageAdapters;
-  /** Precedes the forcing of a new cluster, and may refuse it. */
+  /** Called before a new cluster is forced. It may reject to prevent that. */
   readonly beginForcing: (recorded: RecordedMembership) => Promise<void>;
   /**
    * Closes the engines when their commits are durable, and then the log. The caller disposes it after a failure, too:
@@ -78,7 +78,7 @@ interface DataFilesOptions {
 }
 
 /**
- * Opens or creates the files of a member, in steps, so that probes are answered meanwhile. Throws CorruptionError,
+ * Opens or creates the files of a member, in steps, so that health probes are still served. Throws CorruptionError,
  * IncompatibleError or StorageError (src/db/wal) if they can't be used, LostLogError if the log is missing, and
  * StoreTooLargeError if the keys don't fit into memory.
  */
@@ -149,7 +149,7 @@ function recordedIn(untaken: readonly RecoveredStore[], storage: MemberStorage):
   };
 }
 
-/** Makes the member the only one of its cluster, durably. */
+/** Durably changes the membership to a single-member cluster. */
 async function forceNewCluster(
   { memberId }: MemberIdentity,
   { disk, wal, recovered }: { readonly disk: LogFiles; readonly wal: Wal; readonly recovered: Recovered },

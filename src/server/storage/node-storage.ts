@@ -9,7 +9,7 @@ import { requireFreeSpace } from "./errors.ts";
 const TRANSFERS_ABORTED =
   "aborted the backups and snapshot transfers in progress, because they would have filled the disk; use a faster connection, reduce the write rate, or enlarge the volume";
 
-/** `onCommit` receives the time after which a commit to an engine became durable. */
+/** `onCommit` receives the duration of each engine commit, measured until the commit is durable. */
 export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<EventLog, "warn">): StorageAdapters {
   return {
     scheduler: processHost.scheduler,

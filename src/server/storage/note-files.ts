@@ -1,4 +1,4 @@
-// A member's notes for its next start, as files beside its identity.
+// Stores a member's notes: small, unreplicated files next to the identity file that persist across restarts.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { NoteFiles } from "../../db/member/index.ts";
@@ -8,9 +8,9 @@ interface NoteHost {
   readonly adapters: { replaceFile(file: string, text: string): Promise<void> };
 }
 
-/** Disposal waits for the writes in flight: a late one could reach the directory of the process's next member. */
+/** Disposal waits for pending writes, which could otherwise land in the directory of a replacement member. */
 export function openNotes(directory: string, { files, adapters }: NoteHost): NoteFiles & AsyncDisposable {
-  /** By name. A newer text replaces one that still waits, so a slow disk doesn't let them pile up. */
+  /** Pending writes by file name. New content replaces queued content, so writes do not pile up on a slow disk. */
   const queued = new Map<string, { text: string; readonly written: Promise<void> }>();
   let last = Promise.resolve();
   let isClosed = false;

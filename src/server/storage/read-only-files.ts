@@ -10,7 +10,7 @@ interface OpenedLog {
   readonly recovered: Recovered;
 }
 
-/** Makes no repairs. Throws what Wal.open throws, except for damage. */
+/** Reads the WAL without repairing it. Returns an error text if it is missing or corrupt. Other errors are thrown. */
 export function readLog(
   { wal: directory }: DataLayout,
   identity: MemberIdentity,

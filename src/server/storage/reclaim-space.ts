@@ -70,7 +70,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   // data.
   engines.recover();
   const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
-  // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.
+  // After a crash, the last segment is copied. If a full-size segment does not fit, the copy gets no padding.
   const isTight = freeBytes(layout.wal) < FULL_SEGMENT_BYTES;
   const options = {
     identity,
@@ -96,7 +96,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   return checkpointBytes + growthBytes + walBytes;
 }
 
-/** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that room. */
+/** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that space. */
 function cutPadding(directory: string, { tail }: Wal, repairs: Work): void {
   const isCopied = [...repairs.operations].some((each) => each.type === "rename" && each.to === tail.name);
   if (isCopied || !tail.isOnlySegment) truncateSync(path.join(directory, tail.name), tail.bytes);

@@ -1,11 +1,11 @@
-// The check that a peer calls from an address that its certificate names, as in etcd. It makes a stolen certificate
-// useless on another machine.
+// Verifies that a peer connects from an address that is listed in its certificate, as etcd does. This makes a stolen
+// certificate useless on another machine.
 import { setMaxListeners } from "node:events";
 import { printable } from "../../base/index.ts";
 import { RESOLVER } from "../../platform/dns/index.ts";
 import { canonicalAddress, type Hosts } from "../../platform/pki/index.ts";
 
-/** A lookup that rejects has found nothing. */
+/** A failed lookup is treated as an empty result. */
 export type Resolver = Readonly<
   Record<"addressesOf" | "namesOf", (subject: string, signal: AbortSignal) => Promise<readonly string[]>>
 >;
@@ -33,14 +33,14 @@ export async function callerProblem(
     !name.startsWith("*.") &&
     (await resolver.addressesOf(name, decided.signal)).map(canonicalAddress).includes(address);
   setMaxListeners(0, decided.signal); // one for each name
-  // In parallel: a name server may take seconds to deny one name, and the caller soon times out.
+  // Run the lookups in parallel, because a negative DNS response can take seconds and the peer would time out.
   const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(leadsHere), isNamed()]));
   decided.abort();
   if (isAccepted) return undefined;
   return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; --peer-skip-client-san-verification accepts it`;
 }
 
-/** Resolves as soon as one answer is true. */
+/** Resolves with true as soon as any promise does, and otherwise with false. */
 async function isAnyTrue(answers: readonly Promise<boolean>[]): Promise<boolean> {
   const trueOnes = answers.map(async (answer) => (await answer) || Promise.reject(new Error("it is false")));
   return await Promise.any(trueOnes).catch(() => false);

@@ -2,7 +2,7 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { Security } from "./security.ts";
 
-/** Adds them to `registry`. They are read when it is scraped. */
+/** Registers the metrics. Their values are read at each scrape. */
 export function measureSecurity(registry: Registry, security: Security): void {
   const expiry: Gauge = new Gauge({
     name: "keelson_certificate_expiry_timestamp_seconds",

@@ -1,5 +1,5 @@
-// Warnings about certificates that don't fit their use. As in etcd, the member still starts, because some clients check
-// nothing.
+// Warnings about certificates that are unsuitable for their configured use. As in etcd, the member still starts,
+// because some clients skip verification.
 import {
   type Chain,
   isSelfSigned,
@@ -16,10 +16,10 @@ export interface CertificateFile {
   readonly certificates: Chain;
 }
 
-/** The files of one side. */
+/** The certificates for incoming connections and outgoing connections, and the trusted CAs. */
 type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | undefined>>;
 
-/** One line each, with advice. */
+/** Returns a one-line warning with advice for each problem. */
 export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
   const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
   const mistakes = new Set<string>();
@@ -47,8 +47,8 @@ export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }:
 }
 
 /**
- * Verifies a certificate as another end with the same CA file would. The other end may have other CAs, and expiry has a
- * warning of its own.
+ * Verifies a certificate as a peer with the same CA file would. An unknown CA is not reported, because the peer may
+ * trust other CAs. Expiry has a separate warning.
  */
 function problemOf(
   { certificates }: CertificateFile,

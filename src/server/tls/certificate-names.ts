@@ -1,4 +1,4 @@
-// The names in the certificate that the other end of a connection has proved to own.
+// Extracts names from the verified certificate of a TLS peer.
 import type { X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
@@ -10,15 +10,15 @@ export function commonNameOf(certificate: X509Certificate): string | undefined {
   return Array.isArray(name) ? name.at(-1) : name;
 }
 
-/** The name in a client's certificate that is its user: the common name, or the first URI or DNS name of the SAN. */
+/** The client certificate field that holds the user name: the common name, or the first URI or DNS SAN. */
 export type UserName = "cn" | "uri" | "dns";
 
 /** Cached per connection: parsing a certificate costs more than most calls. */
 const namesBySocket = new WeakMap<TLSSocket, Readonly<Record<UserName, string | undefined>>>();
 
 /**
- * The user that a client's certificate stands for. Undefined if the client has shown none that --trusted-ca-file
- * vouches for, or if it has no such name. `socket` is the one that ApiServer.accept received, or `request.socket`.
+ * Returns the user name in a client's certificate. Returns undefined if the client presented no trusted certificate, or
+ * if the field is missing. `socket` is the socket passed to ApiServer.accept, or `request.socket`.
  */
 export function certificateUser(socket: Duplex, name: UserName): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;

@@ -1,4 +1,4 @@
-// Set-ups that people have, in real handshakes between two sides of members.
+// Tests common certificate configurations in real TLS handshakes.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -23,7 +23,7 @@ interface SetUp {
   readonly own: readonly [Issued, ...Issued[]];
   readonly crl?: Buffer;
   readonly flags?: readonly string[];
-  /** Replace the files that follow from the above. */
+  /** Overrides the files that are generated from the fields above. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
@@ -46,7 +46,7 @@ function contextOf(side: Side, { trusted, own, crl, flags = [], files: replaced 
   );
 }
 
-/** What a call leads to: the warnings of both ends, then "accepted" or the refusal. */
+/** Connects, and returns the warnings of both sides, followed by "accepted" or the reason for the rejection. */
 async function call(
   side: Side,
   { called, caller }: Readonly<Record<"called" | "caller", SetUp>>,
@@ -76,8 +76,8 @@ const ca = issueCa("ca");
 const member = issueLeaf("member", {}, ca);
 
 /**
- * A member that trusts `trusted` is called with `own`. The caller's CA file has none of its own CAs, so it sends only
- * `own`.
+ * Presents `own` to a member that trusts `trusted`. The client's CA file lacks the client's own CAs, so OpenSSL sends
+ * only `own`.
  */
 function offer(side: Side, own: SetUp["own"], trusted: readonly Issued[], more: Partial<SetUp> = {}): Promise<string> {
   return call(side, { called: { own: [member], trusted, ...more }, caller: { own, trusted: [ca] } });

@@ -1,9 +1,9 @@
-// The policy by which one side of a member accepts certificates: the chain, the host, the revocation lists and the
+// Decides whether to accept a client or peer certificate, based on its chain, its host, the revocation lists and the
 // allowed names.
 //
-// The rules are etcd's. Keelson 0.1 has OpenSSL's and Node's, which accept some certificates that etcd refuses. A peer
-// that passes all of those rules is still accepted, with a warning. Otherwise an upgraded member would be cut off from
-// its cluster.
+// The rules are etcd's. Keelson 0.1 used the rules of OpenSSL and Node, which accept some certificates that etcd
+// rejects. A peer that passes those older rules is still accepted, with a warning. Otherwise an upgraded member would
+// be cut off from its cluster.
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { printable } from "../../base/index.ts";
@@ -26,7 +26,7 @@ import type { TlsSettings } from "../config/tls-flags.ts";
 import { commonNameOf } from "./certificate-names.ts";
 
 export interface PolicyOptions extends Pick<TlsSettings, "side" | "allowedCommonNames" | "allowedHostnames"> {
-  /** Undefined: the CAs that Node trusts, which only OpenSSL knows. */
+  /** If undefined, Node's default CAs are trusted, and OpenSSL verifies the chain. */
   readonly trusted: readonly Certificate[] | undefined;
   readonly revocationLists: readonly RevocationList[];
 }
@@ -42,8 +42,8 @@ export interface VerifiedIdentity {
 export type PolicyDecision =
   | { readonly type: "accepted"; readonly identity: VerifiedIdentity; readonly warnings: readonly string[] }
   /**
-   * "untrusted": no CA vouches for the other end. "refused": one does, but the certificate is revoked or has the wrong
-   * name.
+   * "untrusted" means that the chain is not valid. "refused" means that it is, but that the certificate is revoked or
+   * has the wrong name.
    */
   | { readonly type: "untrusted" | "refused"; readonly reason: string };
 
@@ -56,7 +56,7 @@ export class CertificatePolicy {
     this.#revokedCas = revokedCasOf(options);
   }
 
-  /** `host`: the name or address at which a server was called; undefined for a caller. */
+  /** `host` is the server's name or address for an outgoing connection, and undefined for an incoming connection. */
   decide(presented: Presented, host: string | undefined): PolicyDecision {
     const { certificates, opensslError } = presented;
     const [leaf] = certificates;
@@ -82,7 +82,7 @@ export class CertificatePolicy {
 
   /**
    * Why an identity is revoked; undefined if it isn't. As in etcd, any list with the leaf's serial number revokes it. A
-   * CA is revoked only by the list of its issuer, because CAs count independently: in the usual OpenSSL recipe, an
+   * CA is revoked only by the list of its issuer, as serial numbers are per CA: in the usual OpenSSL setup, an
    * intermediate CA and its first client are both number 1000.
    */
   revocationOf({ chain, presented }: VerifiedIdentity): string | undefined {
@@ -107,9 +107,9 @@ export class CertificatePolicy {
   }
 
   /**
-   * etcd refuses a caller that sends any certificate with a listed serial number, whatever its sign. CAs in our own CA
-   * file are exempt: etcd accepts the same caller if it leaves them out. Go's clients do, but OpenSSL adds them from
-   * the caller's CA file unasked.
+   * etcd rejects a client that sends any certificate with a revoked serial number, ignoring its sign. CAs in our own CA
+   * file are exempt, because etcd accepts the same client if it omits them. Go clients omit them, but OpenSSL adds them
+   * automatically from the client's CA file.
    */
   #listedNumberProblem([leaf, ...sent]: Chain): string | undefined {
     const { revocationLists, trusted = [] } = this.#options;
@@ -137,7 +137,7 @@ export class CertificatePolicy {
     return "the certificate is for none of the allowed host names";
   }
 
-  /** The checks of names in Keelson 0.1. */
+  /** Whether the certificate passes the host name checks of Keelson 0.1. */
   #hasLegacyNames({ x509 }: Certificate, host: string | undefined): boolean {
     const { allowedHostnames } = this.#options;
     if (host !== undefined && checkServerIdentity(host, x509.toLegacyObject()) !== undefined) return false;

@@ -25,7 +25,7 @@ const WEAK = [
   ["TLS_RSA_WITH_AES_256_CBC_SHA", "AES256-SHA"],
 ] as const;
 
-/** Those of TLS 1.3, which have one name everywhere. */
+/** The TLS 1.3 suites, which have the same names in Go and OpenSSL. */
 const TLS_1_3 = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"] as const;
 
 const OPENSSL_NAMES: ReadonlyMap<string, string> = new Map<string, string>([
@@ -38,8 +38,8 @@ const OPENSSL_NAMES: ReadonlyMap<string, string> = new Map<string, string>([
 ]);
 
 /**
- * OpenSSL's list for these suites; for none, that of the strong ones. Undefined if a name is unknown. As in Go, the
- * suites of TLS 1.3 are always allowed, unless the list names some of them.
+ * Translates suite names to an OpenSSL cipher list, which defaults to the strong suites. Returns undefined if a name is
+ * unknown. As in Go, all TLS 1.3 suites are enabled, unless `names` selects some of them.
  */
 export function opensslCiphers(names: readonly string[]): string | undefined {
   const known = names.map((name) => OPENSSL_NAMES.get(name));

@@ -1,4 +1,4 @@
-// Warnings about certificates that expire soon: at the start, every day, and after a reload.
+// Warnings about certificates that expire soon: at startup, every day, and after a reload.
 import { DAY_MS } from "../certificates/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { CertificateExpiry } from "./tls-context.ts";

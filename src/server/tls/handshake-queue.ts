@@ -1,6 +1,6 @@
-// A queue that starts one TLS handshake per turn of the event loop. Each costs at least 0.5 ms of CPU, and after a
-// restart all clients connect at once: together they would keep a member from sending heartbeats, and it would lose its
-// leadership.
+// A queue that starts one TLS handshake per event loop iteration. A handshake costs at least 0.5 ms of CPU time, and
+// all clients reconnect at once after a restart. Without the queue, the handshakes would delay heartbeats and cause an
+// election.
 import type net from "node:net";
 
 interface Waiting {
@@ -11,7 +11,7 @@ interface Waiting {
 export class HandshakeQueue {
   #waiting: Waiting[] = [];
 
-  /** Calls `begin` in a later turn; not at all if the caller has disconnected by then. */
+  /** Calls `begin` in a later event loop iteration, unless the socket has been closed by then. */
   add(socket: net.Socket, begin: () => void): void {
     if (this.#waiting.push({ socket, begin }) === 1) setImmediate(() => this.#next());
   }

@@ -42,7 +42,7 @@ async function start(t: TestContext, id: string, flags: readonly string[], secre
   return { transport, port: transport.addresses[0]?.port ?? 0, log, access: security.peers };
 }
 
-/** What a new member `a` logs first when it calls b at this address. */
+/** Starts member `a`, connects it to member `b` at this URL, and returns its first log lines. */
 async function call(t: TestContext, url: string, flags: readonly string[], secret?: ClusterSecret): Promise<string> {
   const { transport, log } = await start(t, "a", flags, secret);
   transport.setPeers(new Map([["b", [url]]]));

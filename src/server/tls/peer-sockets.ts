@@ -4,12 +4,12 @@ import { ListenError, type PeerSockets, rejectConnection, TCP_SOCKETS } from "..
 import type { SecureSockets } from "./secure-sockets.ts";
 
 /**
- * The limit of pending handshakes. The oldest is closed first, so that no number of foreign connections keeps a member
- * out.
+ * The maximum number of pending handshakes. The oldest is closed first, so that stalled connections cannot lock out a
+ * real peer.
  */
 const PENDING_MAX = 64;
 
-/** As in etcd's log. There it comes from an alert of TLS, which Node can't send. */
+/** The wording in etcd's log. In etcd it comes from a TLS alert, which Node can't send. */
 const BAD_CERTIFICATE = "remote error: tls: bad certificate";
 
 export interface PeerSocketsOptions {
@@ -49,7 +49,7 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure, localAddress }
 
 /** Accepted connections that haven't been passed on, the oldest first. */
 class PendingHandshakes {
-  /** By the caller's address: the socket with TLS is another object than the one below it. */
+  /** Keyed by remote address and port, because the TLS socket is a different object from its TCP socket. */
   readonly #callers = new Map<string, net.Socket>();
 
   add(socket: net.Socket): void {

@@ -8,7 +8,7 @@ export class RefusalLog {
   readonly #clock: Pick<Clock, "now">;
   #count = 0;
 
-  /** `report` is called for the first refusal with a reason in a minute. */
+  /** `report` is called at most once per minute for each reason. */
   constructor(report: (address: string, reason: string) => void, clock: Pick<Clock, "now"> = performance) {
     this.#clock = clock;
     this.#report = report;
@@ -19,7 +19,7 @@ export class RefusalLog {
     return this.#count;
   }
 
-  /** `reason`: one line; undefined if the caller disconnected by itself, as port scanners and health checks do. */
+  /** `reason` is one line, or undefined if the client just disconnected, as port scanners and health checks do. */
   refused(address: string, reason: string | undefined): void {
     this.#count++;
     if (reason !== undefined && this.#filter.admits(reason, this.#clock.now())) this.#report(address, reason);

@@ -18,7 +18,7 @@ export interface ReloadedOptions<T> {
   readonly pollMs?: number;
 }
 
-/** An Error: a file can't be read. */
+/** The file contents, or the error if a file can't be read. */
 type Found = FileContents | Error;
 
 export class Reloaded<T> {
@@ -67,7 +67,7 @@ export class Reloaded<T> {
 
   /** A change applies once two polls agree, because a certificate and its key are not written at the same moment. */
   async #poll(): Promise<void> {
-    if (this.#isPolling) return; // the disk hangs
+    if (this.#isPolling) return; // the previous poll is still waiting for the disk
     this.#isPolling = true;
     const found = await readFiles(this.#options).catch(asError);
     if (!isSame(found, this.#used) && this.#seen !== undefined && isSame(found, this.#seen)) this.#use(found);

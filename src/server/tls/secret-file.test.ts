@@ -12,7 +12,7 @@ const read = (bytes: Buffer): ClusterSecret =>
 const accepts = (called: ClusterSecret, caller: ClusterSecret): boolean =>
   called.isProven(caller.prove(STATEMENT), STATEMENT);
 
-/** The lines, as every editor and shell may save them. */
+/** Encodes the lines with every combination of encoding, byte order mark and line ending. */
 function tlsFilesOf(...lines: readonly string[]): readonly Buffer[] {
   const bodies = ["\n", "\r\n"].flatMap((ending) => [lines.join(ending), lines.join(ending) + ending]);
   const texts = bodies.flatMap((body) => [body, `\ufeff${body}`]);

@@ -1,11 +1,11 @@
-// --peer-secret-file: one secret per line. The first one is used and all are accepted, so that a secret can be replaced
-// while the members run. A line that begins with # is a comment, unless the file has nothing else: a random secret may
-// begin with #, too.
+// Parses --peer-secret-file, which has one secret per line. A member authenticates with the first secret and accepts
+// all of them, so that secrets can be rotated without downtime. A line that starts with # is a comment, unless the file
+// has no other lines, because a random secret may also start with #.
 //
-// Keelson 0.1 reads every file as UTF-8. From a file in UTF-16 or of random bytes it gets garbled secrets, which work
-// if all members have the same file. While such members may be in the cluster, a proof must be made with their reading.
-// So a member uses that reading if 0.1 accepts the file. It also accepts the garbled forms of its own secrets, because
-// a peer may have the same secret in UTF-16.
+// Keelson 0.1 decodes every file as UTF-8. A UTF-16 or binary file gives it garbled secrets, which still work if all
+// members have the same file. To stay compatible, a member authenticates with the same garbled secret if 0.1 would
+// accept the file. It also accepts the garbled forms of its own secrets, because a peer may have the same secret in a
+// UTF-16 file.
 import { ClusterSecret, SECRET_CHARS_MIN } from "../../db/adapters/index.ts";
 import { decodeTextFile, InputError, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
@@ -51,7 +51,7 @@ function linesOf(content: string): readonly Line[] {
     .filter(({ text }) => text !== "");
 }
 
-/** In the garbled reading of UTF-16, the remains of a byte order mark or a zero byte may precede the #. */
+/** If UTF-16 is decoded as UTF-8, a mangled byte order mark or a zero byte may precede the #. */
 function isComment({ text }: Line): boolean {
   return /^[\s\0\ufffd]*#/.test(text);
 }
@@ -60,13 +60,13 @@ function withoutComments(lines: readonly Line[]): readonly Line[] {
   return lines.filter((line) => !isComment(line));
 }
 
-/** Prefers the decoded lines, because the garbled reading may split a comment in two. */
+/** Prefers the correctly decoded lines, because decoding UTF-16 as UTF-8 may split a comment in two. */
 function secretsBesideComments({ raw, decoded }: Record<"raw" | "decoded", readonly Line[]>): readonly string[] {
   const secrets = secretsIn(withoutComments(decoded));
   return secrets.length > 0 ? withGarbledForms(secrets) : secretsIn(withoutComments(raw));
 }
 
-/** Empty if one of them is too short. */
+/** Returns the lines as secrets, or none if any line is too short. */
 function secretsIn(lines: readonly Line[]): readonly string[] {
   return lines.some(isShort) ? [] : lines.map(({ text }) => text);
 }
@@ -114,8 +114,8 @@ function decode(bytes: Buffer): string {
 }
 
 /**
- * How Keelson 0.1 reads the secret as the first line of a file in UTF-16. Only for ASCII: it maps other characters to
- * one, which is easy to guess.
+ * Returns the strings that Keelson 0.1 would read if the secret were the first line of a UTF-16 file. Only ASCII
+ * secrets qualify, because 0.1 decodes other characters as the same replacement character, which is easy to guess.
  */
 function garbledForms(secret: string): readonly string[] {
   if (!/^[ -~]+$/.test(secret)) return [];

@@ -58,7 +58,7 @@ async function listen(
   return { port: address.port, sockets, accepted, refusals };
 }
 
-/** Resolves with whether the port has greeted; the connection stays open then. */
+/** Connects, and resolves with whether the server sent its greeting. If so, the connection stays open. */
 function isGreeted(t: TestContext, { port }: Port, options: tls.ConnectionOptions): Promise<boolean> {
   const socket = tls.connect({ host: LOCALHOST, port, ...options });
   t.after(() => socket.destroy());

@@ -1,4 +1,5 @@
-// TLS for the connections of one side, in both directions: handshakes, checks, and certificates that change meanwhile.
+// TLS for incoming and outgoing connections on either the client side or the peer side: handshakes, certificate checks,
+// and certificate reloads.
 import net from "node:net";
 import tls, { type TLSSocket } from "node:tls";
 import { assert } from "../../base/index.ts";
@@ -13,9 +14,9 @@ import type { TlsContext } from "./tls-context.ts";
 
 export interface SecureSocketsOptions {
   readonly context: TlsContext;
-  /** The certificate of a caller must name the address that it calls from. */
+  /** Whether the certificate of an incoming connection must list the connection's source address. */
   readonly checksCallerAddress: boolean;
-  /** A connection to this member was refused. `reason` is undefined if the caller disconnected by itself. */
+  /** A connection to this member was refused. `reason` is undefined if the caller just disconnected. */
   readonly refused: (address: string, reason: string | undefined) => void;
   /** A peer was accepted although etcd would refuse its certificate. */
   readonly tolerated: (address: string, reason: string) => void;
@@ -66,8 +67,8 @@ export class SecureSockets {
   }
 
   /**
-   * Returns a function that takes accepted connections, and closes those that don't finish their handshake in time.
-   * Undefined: this side has no certificate.
+   * Returns a handler that performs the TLS handshake on accepted connections, and closes those that time out. Returns
+   * undefined if this side has no certificate.
    */
   acceptor(options: AcceptorOptions): ((socket: net.Socket) => void) | undefined {
     if (this.#context.accepting === undefined) return undefined;
@@ -78,7 +79,7 @@ export class SecureSockets {
       });
   }
 
-  /** Passes the first byte that the caller sends, and leaves it unread. */
+  /** Waits for the client's first byte, and passes it to `begun` without consuming it. */
   #whenBegun(socket: net.Socket, begun: (first: number | undefined) => void): void {
     const late = setTimeout(() => this.#refuse(socket, "it sends nothing"), this.#stepMsMax);
     socket.on("error", () => socket.destroy());
@@ -95,10 +96,11 @@ export class SecureSockets {
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect({ host, port, source }: Address, ready: () => void): TLSSocket {
     const { calling: secureContext, checksCalled } = this.#context;
-    // The policy takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
+    // The policy replaces Node's checks. Like them, it runs before any application data is sent.
     const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
-    // TLS must own the TCP socket. Around a given one, Node crashes when it tries a name's second address.
+    // Let tls.connect create the TCP socket. With an existing socket, Node crashes when it tries a host's second
+    // address.
     const secured = withLookup((lookup) =>
       tls.connect({ ...unchecked, secureContext, host, port, servername, ...source, ...lookup }),
     );
@@ -131,8 +133,8 @@ export class SecureSockets {
   }
 
   /**
-   * Sets `socket.authorized`, by which the rest of the member recognizes an accepted certificate. `host`: of a called
-   * member.
+   * Applies the certificate policy, and sets `socket.authorized`, which other code checks. `host` is the server's host
+   * for an outgoing connection.
    */
   #decide(
     socket: TLSSocket,

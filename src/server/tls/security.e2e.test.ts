@@ -24,7 +24,7 @@ function recordingLog(): { readonly log: Logger; readonly lines: Line[] } {
   return { log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }), lines };
 }
 
-/** The certificate that the port shows; undefined: it refuses the client. */
+/** Returns the common name in the server's certificate, or undefined if the server rejects the client. */
 function greeting(port: number, authority: TestAuthority, { cert, key }: TestCertificate): Promise<string | undefined> {
   const socket = tls.connect({ host: "127.0.0.1", port, ca: authority.ca, cert, key });
   return new Promise((resolve) => {

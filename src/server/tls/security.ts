@@ -38,7 +38,7 @@ interface SecurityParts {
   readonly clients: Side;
   readonly peers: Side;
   readonly secret: Reloaded<ClusterSecret | undefined>;
-  /** Creates self-signed certificates again, if they need it. */
+  /** Regenerates self-signed certificates that are corrupt or about to expire. */
   readonly renew: () => Promise<unknown>;
 }
 
@@ -73,7 +73,10 @@ export class Security {
     if (this.#reloaded.some(({ hasFiles }) => hasFiles)) process.on("SIGHUP", this.#hangUp);
   }
 
-  /** Throws ServerConfigError if a file can't be used. `repaired`: a self-signed certificate was replaced. */
+  /**
+   * Loads the files, and throws ServerConfigError if one is unusable. `repaired` is called whenever a self-signed
+   * certificate is replaced.
+   */
   static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
     const { clients, peers, peerSecretFile, inMemory } = config.security;
     for (const weakness of weaknessesOf(config)) log.warn(weakness);
@@ -92,7 +95,7 @@ export class Security {
     return new Security(parts, config, log);
   }
 
-  /** By side, since the start. */
+  /** The number of failed handshakes since startup, by side. */
   get handshakeFailures(): ReadonlyMap<"client" | "peer", number> {
     const { clients, peers } = this.#parts;
     return new Map([
@@ -101,7 +104,7 @@ export class Security {
     ]);
   }
 
-  /** One for each file. */
+  /** The expiry time of each certificate file. */
   get expiries(): readonly CertificateExpiry[] {
     const { clients, peers } = this.#parts;
     const all = [clients, peers].flatMap(({ context }) => context.value.expiries);
@@ -119,7 +122,7 @@ export class Security {
     this.#warnings.check();
   }
 
-  /** The new files are noticed like any other change. Open connections continue. */
+  /** Renews the self-signed certificates. The regular polling then loads the new files. Connections stay open. */
   #renew(log: Logger): void {
     this.#renewal ??= this.#parts
       .renew()

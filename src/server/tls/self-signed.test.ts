@@ -27,7 +27,7 @@ test("--auto-tls creates a certificate for this member's addresses, and keeps it
   assert.equal((await certificateOf("--auto-tls"))?.fingerprint256, first.fingerprint256);
 });
 
-/** A member's settings with --peer-auto-tls, and its files. `repairs` counts. */
+/** Sets up a member with --peer-auto-tls. `repairs` counts the regenerated certificates. */
 function peerSide() {
   const dataDir = temporaryDirectory();
   const urls = ["listen-peer-urls", "initial-advertise-peer-urls"].map((flag) => `--${flag}=https://127.0.0.1:2380`);

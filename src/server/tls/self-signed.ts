@@ -1,5 +1,5 @@
-// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too. A member
-// creates one again when it is damaged or expires soon: at the start, and while it runs.
+// The certificates of --auto-tls and --peer-auto-tls. As in etcd, they are stored in the data directory. A member
+// regenerates a certificate that is corrupt or about to expire, both at startup and while it runs.
 
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
@@ -11,10 +11,10 @@ import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 import { expiryOfKeyPair } from "./tls-context.ts";
 
-/** A certificate that expires sooner is replaced. */
+/** A certificate is renewed when it has no more than this many days left. */
 const LEFT_DAYS_MIN = 90;
 
-/** Receives the news of a certificate that was replaced. */
+/** Is notified when a certificate is replaced. */
 export interface RenewalReport {
   readonly log: Pick<EventLog, "info" | "warn">;
   readonly repaired?: (() => void) | undefined;
@@ -24,8 +24,9 @@ export interface RenewalReport {
 type Need = { readonly type: "missing" | "expiring" } | { readonly type: "damaged"; readonly problem: string };
 
 /**
- * The settings with a certificate, which is created unless there is a sound one. Settings that don't ask for one are
- * returned as they are. Rejects with the system's error if there is no usable certificate, and none can be written.
+ * Returns the settings with a self-signed certificate, which is generated unless a valid one exists. Settings that
+ * don't enable self-signing are returned unchanged. Rejects with a system error if there is no usable certificate and
+ * none can be written.
  */
 export async function ensureSelfSigned(
   settings: TlsSettings,
@@ -73,7 +74,7 @@ async function needOf(pair: KeyPairFiles): Promise<Need | undefined> {
 
 /**
  * Both files are complete before either is replaced, so a full disk leaves the old pair. A crash between the renames
- * leaves a key that doesn't fit the certificate, which counts as damage.
+ * leaves a key that doesn't match the certificate, so the pair is regenerated.
  */
 async function replaceKeyPair({ certFile, keyFile }: KeyPairFiles, { cert, key }: CertifiedKey): Promise<void> {
   const directory = path.dirname(certFile);

@@ -1,4 +1,4 @@
-// The server's half of a TLS handshake, up to the point where the caller's certificate can be judged.
+// The server's half of a TLS handshake, up to the point where the caller's certificate can be verified.
 //
 // `tls.Server` can't be used for this. It closes the connection if OpenSSL refuses the certificate, before the caller's
 // address can be read. It ignores `allowPartialTrustChain`, and on Node 24 it discards the intermediate CAs that the
@@ -19,7 +19,7 @@ export interface ServerHandshakeOptions {
   /** `opensslError`: the code with which OpenSSL refuses the caller's certificate. */
   readonly completed: (socket: TLSSocket, opensslError: string | undefined) => void;
   /**
-   * The connection is closed. `reason` is one line; undefined if the caller disconnected by itself, as port scanners
+   * Called if the handshake fails. `reason` is one line, or undefined if the client just disconnected, as port scanners
    * and health checks do.
    */
   readonly failed: (reason: string | undefined) => void;

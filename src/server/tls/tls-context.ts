@@ -28,12 +28,12 @@ export interface CertificateExpiry {
 }
 
 export interface TlsContext {
-  /** Undefined: this side has no certificate. */
+  /** The context for incoming connections, or undefined if this side has no certificate. */
   readonly accepting: SecureContext | undefined;
   readonly calling: SecureContext;
-  /** Callers need a certificate that the policy accepts. */
+  /** Whether the certificates of incoming connections are verified. */
   readonly checksCallers: boolean;
-  /** Called members need one. */
+  /** Whether server certificates are verified on outgoing connections. */
   readonly checksCalled: boolean;
   readonly policy: CertificatePolicy;
   readonly expiries: readonly CertificateExpiry[];
@@ -55,8 +55,8 @@ export function tlsFilesOf({ certificate, callingCertificate, caFile, crlFile }:
 }
 
 /**
- * Throws an Error of one line if a file can't be used. The peers' side needs `trustedPem`: with CAs in that form,
- * OpenSSL's verdict is the one of Keelson 0.1, which the policy falls back on.
+ * Builds the TLS context, and throws a one-line error if a file is unusable. Pass `trustedPem` for the peer side: with
+ * CAs in that format, OpenSSL verifies as it did in Keelson 0.1, which the policy uses as a fallback.
  */
 export function createTlsContext(
   settings: TlsSettings,

@@ -4,7 +4,7 @@ import { isSecure, type ParsedUrl } from "../config/values.ts";
 
 type Settings = Pick<ServerConfig, "listenClientUrls" | "listenPeerUrls" | "security">;
 
-/** One line each, with advice. */
+/** Returns a one-line warning with advice for each weakness. */
 export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Settings): readonly string[] {
   const { clients, peers, peerSecretFile, allowsInsecurePeers } = security;
   const isProven = (endpoint: ParsedUrl): boolean =>
@@ -28,7 +28,7 @@ export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Set
   ];
 }
 
-/** Other machines can reach it. */
+/** Whether other machines can reach the URL. */
 function isExposed({ host, socketFile }: ParsedUrl): boolean {
   return socketFile === undefined && host !== "localhost" && host !== "::1" && !host.startsWith("127.");
 }

@@ -1,4 +1,4 @@
-// A member's activity in the last minutes, for the cluster page. Requests only increment counters, which are stored
+// A member's activity in the last few minutes, for the web UI. Requests only increment counters, which are stored
 // once per second.
 
 import { monotonicMs } from "../../db/adapters/index.ts";
@@ -6,7 +6,7 @@ import type { Method } from "../../db/api/index.ts";
 import { COUNTED_CALLS } from "./counted-calls.ts";
 import type { LinkChange, RoleChange, Second } from "./status.ts";
 
-/** A little more than the page's window. */
+/** The retention period, slightly longer than the time window of the web UI. */
 const KEPT_MS = 310_000;
 const ROLE_CHANGES_MAX = 1000;
 /** Four buckets for each doubling, from 1/16 ms to over an hour: the error is at most 19 %. */
@@ -45,7 +45,7 @@ export class Activity {
     this.#syncs.ms += seconds * 1000;
   }
 
-  /** Call it after every turn: role, term or leader may have changed. */
+  /** Records any change of role, term or leader. Call it after every event loop iteration. */
   observe(replica: ObservedReplica): void {
     const last = this.#roleChanges.at(-1);
     const { term, leader } = replica;
@@ -76,7 +76,7 @@ export class Activity {
     return this.#connected.has(member);
   }
 
-  /** The last seconds. */
+  /** Returns the samples of the last `count` seconds. */
   seconds(count: number): readonly Second[] {
     return count <= 0 ? [] : this.#seconds.slice(-count);
   }

@@ -20,16 +20,16 @@ export interface Recorded {
   /** In hexadecimal. */
   readonly id: string;
   readonly name: string;
-  /** Undefined: the member doesn't answer. */
+  /** Undefined if the member did not respond. */
   readonly recording: MemberRecording | undefined;
-  /** It is up, but its version records nothing. */
+  /** Whether the member is up, but runs an older release that has no recorder. */
   readonly isOlder?: boolean;
-  /** From its clock to ours. */
+  /** The offset in ms that converts the member's clock to the local clock. */
   readonly offset: number;
 }
 
 export interface TraceOptions {
-  /** On our clock. */
+  /** The current time on the local monotonic clock. */
   readonly now: number;
   /** The same moment, in ms since 1970. */
   readonly date: number;
@@ -63,7 +63,7 @@ export function* traceOf(members: readonly Recorded[], options: TraceOptions): S
     at: 0,
     format: "keelson-trace",
     version: 1,
-    // Not "keelson": its messages are those of Raft, not of the course.
+    // The producer "keelson" would denote the course protocol's messages, but these are Raft messages.
     producer: `keelson-member ${version}`,
     name: "live cluster",
     seed: "",
@@ -97,7 +97,7 @@ type PlacedMessage = PlacedNote & { readonly note: MessageNote };
 interface PlacedMember extends Pick<Recorded, "id" | "name" | "isOlder"> {
   /** In order of time. */
   readonly notes: readonly PlacedNote[];
-  /** When its recording begins: at its last start. Infinite: there is none. */
+  /** When the member last started, and so began recording. Infinite if there is no recording. */
   readonly bornAt: number;
 }
 
@@ -168,7 +168,7 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
   return events;
 }
 
-/** When others had the last message from a member before its recording began. */
+/** Returns when any peer last received a message from the member before its recording began. */
 function lastHeard({ id, bornAt }: PlacedMember, members: Members): number | undefined {
   const times = members.flatMap(
     ({ notes }) =>
@@ -221,7 +221,7 @@ function* addMessages(events: Event[], members: Members): Steps<void> {
     const envelope = send(partner);
     if (envelope !== undefined) events.push({ type: "deliver", at: Math.max(one.at, partner.at + 0.01), ...envelope });
   }
-  /** When each member was down: from the last message that others had from it to its start. */
+  /** Each member's downtime: from the last message that a peer received from it until its restart. */
   const absences = new Map(
     members.flatMap((member) =>
       member.isOlder === true || member.bornAt <= 0
@@ -248,8 +248,8 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Requests that overlap belong to different clients. Which ones is unknown: members don't record addresses. Returns the
- * clients.
+ * Adds the client requests, and returns the client names. Members don't record client addresses, so overlapping
+ * requests are assigned to separate synthetic clients.
  */
 function* addCalls(events: Event[], members: Members): Steps<readonly string[]> {
   const busyUntil = new Map<string, number>();

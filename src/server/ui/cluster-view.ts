@@ -1,5 +1,5 @@
-// The whole cluster as one member sees it: its own status, and the reports of the others from their peer ports. There
-// members authenticate each other by certificates or their secret, whatever is required of clients.
+// Collects the cluster status for the web UI: this member's own status, and the reports of the other members. Reports
+// are fetched over the peer ports, so they use peer authentication instead of client authentication.
 
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
@@ -24,7 +24,7 @@ const RECORDING_PATH = "/recording";
 
 /** If the last report is recent, a request waits only this long for the next one. */
 const ANSWER_MS_MAX = 300;
-/** A member that hasn't answered for this long is shown as down. */
+/** A member that hasn't responded for this long is shown as down. */
 const SILENT_MS = 900;
 
 export interface ViewParts {
@@ -33,7 +33,7 @@ export interface ViewParts {
   readonly replica: ReplicaView;
   readonly activity: Activity;
   readonly recorder: Recorder;
-  /** Of this program. */
+  /** The version of Keelson. */
   readonly version: string;
   readonly access: PeerAccess;
 }
@@ -61,7 +61,7 @@ export class ClusterView {
     this.#leases = new LeaseView({ ...parts, askLeader: (path) => this.#askLeader(path) });
   }
 
-  /** Undefined: without the JSON gateway, the page gets no keys. */
+  /** Undefined if the JSON gateway is disabled, in which case the web UI must not show keys. */
   get leases(): LeaseView | undefined {
     return this.#parts.config.jsonGateway ? this.#leases : undefined;
   }
@@ -74,7 +74,7 @@ export class ClusterView {
     return { isRoot: false, read: grants?.read.spans ?? [], write: grants?.write.spans ?? [] };
   }
 
-  /** Answers another member on the peer port; undefined for other paths. */
+  /** Handles another member's request on the peer port. Returns undefined for unknown paths. */
   answer({ pathname, searchParams }: URL): Promise<string> | string | undefined {
     if (pathname === EXPIRING_PATH)
       return this.#leases.expiring(searchParams.get("user") ?? undefined).then((ids) => JSON.stringify(ids));
@@ -82,7 +82,7 @@ export class ClusterView {
     return pathname === RECORDING_PATH ? JSON.stringify(this.#parts.recorder.recording()) : undefined;
   }
 
-  /** This member's report, with the last `seconds`. */
+  /** Returns this member's report, including the activity of the last `seconds` seconds. */
   ownReport(seconds: number): MemberReport {
     const { member, replica, activity } = this.#parts;
     const { store } = member.watchable;
@@ -109,7 +109,7 @@ export class ClusterView {
     };
   }
 
-  /** The status of all members. A member that doesn't answer quickly is shown with its last report. */
+  /** The status of all members. A member that doesn't respond quickly is shown with its last report. */
   async clusterStatus(seconds: number): Promise<ClusterStatus> {
     const { member, config } = this.#parts;
     const members = member.cluster.members();
@@ -128,7 +128,7 @@ export class ClusterView {
     };
   }
 
-  /** The last 30 s of all members that answer, as a trace. It is expensive, so concurrent requests share one. */
+  /** The last 30 s of all members that respond, as a trace. It is expensive, so concurrent requests share one. */
   trace(): Promise<string> {
     this.#trace ??= this.#makeTrace().finally(() => {
       this.#trace = undefined;
@@ -215,7 +215,7 @@ export class ClusterView {
     return text === undefined ? undefined : parsed(text);
   }
 
-  /** The first answer from a member's peer URLs. */
+  /** Tries a member's peer URLs in order, and returns the first response. */
   async #askAt(peerUrls: readonly string[], path: string): Promise<string | undefined> {
     for (const url of peerUrls) {
       const address = peerAddressOf(url);
@@ -234,7 +234,7 @@ const reportSchema = z.looseObject({
   seconds: z.array(z.looseObject({ at: z.number() })),
 });
 
-/** m2 before m10; those without a name have not started yet, and come last. */
+/** Sorts names naturally (m2 before m10). Unnamed members have not started yet, and come last. */
 function byName({ name: a }: { readonly name: string }, { name: b }: { readonly name: string }): number {
   return Number(a === "") - Number(b === "") || a.localeCompare(b, "en", { numeric: true });
 }
@@ -247,7 +247,7 @@ const recordingSchema = z.object({
   ),
 });
 
-/** Undefined: it isn't JSON. */
+/** Parses JSON, and returns undefined if the text is invalid. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,8 +1,8 @@
-// The calls that the cluster page's charts count as reads and writes.
+// The calls that the web UI's charts count as reads and writes.
 
 export interface CountedCall {
   readonly kind: "reads" | "writes";
-  /** False: the call waits by design, so its duration says nothing about the cluster's latency. */
+  /** False for calls that block by design, whose duration does not reflect the cluster's latency. */
   readonly isTimed: boolean;
 }
 

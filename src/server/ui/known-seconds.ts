@@ -1,18 +1,18 @@
-// The cache of another member's per-second activity. A page that was just opened needs all seconds, and later only the
-// newest. So this member caches them, and requests only the missing ones.
+// Caches another member's per-second activity samples. A newly opened web UI needs the whole history, and afterwards
+// only the newest samples. So this member caches the history, and requests only the missing samples.
 import type { MemberReport, Second } from "./status.ts";
 
-/** As many as a member keeps, and a few more. */
+/** The cache size, slightly more than the number of samples that a member keeps. */
 const SECONDS_MAX = 320;
 
-/** How many seconds to request, given the age of the last report; undefined: there is none. */
+/** Returns how many seconds to request. `ageMs` is the age of the last report, or undefined if there is none. */
 export function secondsMissing(ageMs: number | undefined): number {
   return ageMs === undefined ? SECONDS_MAX : Math.min(SECONDS_MAX, Math.ceil(ageMs / 1000) + 2);
 }
 
 /**
- * A report with the seconds of the earlier one. A restarted member has another clock, so its earlier seconds are
- * dropped.
+ * Merges the samples of an earlier report into a new report. They are dropped if the member has restarted, because its
+ * clock was reset.
  */
 export function withEarlier(figures: MemberReport, earlier: MemberReport | undefined): MemberReport {
   if (earlier?.run !== figures.run) return figures;

@@ -13,7 +13,7 @@ import type { Contest, Excerpt, ListedLease } from "./status.ts";
 export const CONTESTS_LISTED_MAX = 50;
 export const LEASES_LISTED_MAX = 30;
 const EXCERPT_BYTES_MAX = 1024;
-/** About a millisecond. */
+/** A step of this many items takes about a millisecond. */
 const ITEMS_PER_STEP = 1000;
 const READS_PER_STEP = 50;
 
@@ -141,12 +141,12 @@ function excerptOf(bytes: string): Excerpt {
   return { bytes: bytes.slice(0, EXCERPT_BYTES_MAX), isCut: bytes.length > EXCERPT_BYTES_MAX };
 }
 
-/** Keeps the first few of any number of items. */
+/** Selects the top `sizeMax` items from a stream of any length. */
 class Shortlist<Item extends object> {
   offered = 0;
   readonly #sizeMax: number;
   readonly #compare: (a: Item, b: Item) => number;
-  /** Its first item is the next to be dropped. */
+  /** A heap whose root is the next item to evict. */
   readonly #kept: Heap<Item>;
 
   constructor(sizeMax: number, compare: (a: Item, b: Item) => number) {

@@ -1,8 +1,7 @@
-// The response of GET /ui/leases: the locks, elections and leases that one user may see.
+// Builds the response of GET /ui/leases: the locks, elections and leases that a user may see.
 //
-// Keys and holders come from this member's store, so they are available without a majority. Only the leader measures
-// time: it is asked on its peer port which leases expire next, and through the replica how long the listed ones have
-// left.
+// Keys and holders come from the local store, so they are available without a quorum. Only the leader tracks lease
+// expiry. The leases that expire next are requested from its peer port, and their remaining TTLs through the replica.
 
 import * as z from "zod";
 import { authError, type Member } from "../../db/api/index.ts";
@@ -14,17 +13,17 @@ import { processHost } from "../process-host.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
 import type { LeaseOverview } from "./status.ts";
 
-/** The path on the peer port. Its answer has lease ids only. */
+/** The path on the peer port. The response contains only lease IDs. */
 export const EXPIRING_PATH = "/expiring-leases";
 
-/** A leader that takes longer has probably lost its majority. The page then gets what this member knows. */
+/** A leader that takes longer has probably lost its quorum. The response then contains only local data. */
 const LEADER_MS_MAX = 2000;
 const EVERY_KEY = keyInterval(Uint8Array.of(0), Uint8Array.of(0));
 
 export interface LeaseViewParts {
   readonly member: Member;
   readonly replica: Pick<ReplicaView, "leaseExpiries">;
-  /** The parsed answer of the leader's peer port; undefined: there is none. */
+  /** Sends a request to the leader's peer port. Returns the parsed response, or undefined if there is none. */
   readonly askLeader: (path: string) => Promise<unknown>;
 }
 
@@ -32,7 +31,7 @@ type Survey = Omit<LeaseOverview, "times">;
 
 export class LeaseView {
   readonly #parts: LeaseViewParts;
-  /** In progress, by user. Concurrent requests of one user share a survey. */
+  /** The surveys in progress, by user. Concurrent requests from the same user share a survey. */
   readonly #surveys = new Map<string, Promise<Survey>>();
 
   constructor(parts: LeaseViewParts) {
@@ -40,8 +39,8 @@ export class LeaseView {
   }
 
   /**
-   * `timed`: more leases whose TTL is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with
-   * RpcError.
+   * Returns the overview for a user. `timed` lists additional leases whose TTL to include; as with LeaseTimeToLive, any
+   * user may request these. Rejects with RpcError.
    */
   async overview(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseOverview> {
     const { member } = this.#parts;
@@ -60,15 +59,15 @@ export class LeaseView {
     const times = isCurrent ? await this.#timesOf(new Set([...listed.flatMap(leaseIdOf), ...timed])) : {};
     const refusal = member.auth.refusalOf(principal, []);
     if (refusal !== undefined) throw authError(refusal);
-    // Permissions were checked over many turns.
+    // The survey spans many event loop iterations, so its permission checks may be stale by now.
     if (store.phase === "replaced" || versionOf(member.auth) !== users)
       throw new RpcError("unavailable", "the users or the store changed while the leases were read; retry");
     return { ...survey, times };
   }
 
   /**
-   * The leader's answer on its peer port: the leases that expire next, of those that `user` may see. Null: this member
-   * doesn't lead.
+   * Returns the IDs of the next leases to expire among those that `user` may see, or null if this member is not the
+   * leader.
    */
   async expiring(user: string | undefined): Promise<readonly string[] | null> {
     const { member, replica } = this.#parts;
@@ -113,7 +112,7 @@ export class LeaseView {
     return { mayRead, isShown, isRestricted };
   }
 
-  /** Undefined: the leader doesn't answer, or its version lacks the path. */
+  /** Returns undefined if the leader does not respond, or runs a release without this endpoint. */
   async #expiringAtLeader(user: string | undefined): Promise<readonly LeaseId[] | undefined> {
     const { member, askLeader } = this.#parts;
     const path = user === undefined ? EXPIRING_PATH : `${EXPIRING_PATH}?${new URLSearchParams({ user })}`;
@@ -129,14 +128,14 @@ export class LeaseView {
   }
 }
 
-/** Turning authentication on doesn't raise the revision. */
+/** Identifies the auth state. The revision is not sufficient, because enabling authentication does not change it. */
 function versionOf({ revision, isEnabled }: Member["auth"]): string {
   return `${revision} ${isEnabled}`;
 }
 
 const expiringSchema = z.array(z.string()).max(LEASES_LISTED_MAX);
 
-/** The lease with this hexadecimal id, which may be negative. Empty: the text is no id. */
+/** Parses a hexadecimal lease ID, which may be negative. Returns an empty list if the text is invalid. */
 export function leaseIdOf(text: string): readonly LeaseId[] {
   const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/.exec(text) ?? [];
   if (digits === undefined) return [];

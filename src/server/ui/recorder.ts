@@ -1,9 +1,9 @@
-// A flight recorder of a member's last 30 s: its states, Raft messages and request latencies. It samples frequent
-// messages by the millisecond in which the leader sent them. All members choose the same ones, so a message that is
-// recorded as sent is also recorded as received.
+// A flight recorder for a member's last 30 s. It records state changes, Raft messages and request latencies as compact
+// tuples, called notes. Frequent messages are sampled by the leader's send timestamp. All members therefore select the
+// same messages, so a message that is recorded as sent is also recorded as received.
 //
-// It is always on, so it must be cheap. A call, or a turn in which the log grew, takes about 130 ns, and a message 20
-// to 330 ns. That is process CPU time with garbage collection, as the median of five loops of 200,000 steps.
+// The recorder is always on, so it must be cheap. Recording a call or a log append takes about 130 ns, and a message 20
+// to 330 ns (process CPU time including garbage collection, median of five loops of 200,000 steps).
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
@@ -21,8 +21,8 @@ const APPENDS_PER_SECOND = 100;
 const QUICK_CHANGES = 20;
 const INDEX_EVERY_MS = 50;
 /**
- * The quota of quick calls, and again of slow ones. Without a majority all are slow, and they must not evict the notes
- * on the cause.
+ * The number of fast calls, and separately of slow calls, to record per time slot. Without a quorum every call is slow,
+ * and these calls must not evict the events that show the cause.
  */
 const CALLS_PER_SLOT = 4;
 const SLOT_MS = 100;
@@ -30,7 +30,7 @@ const SLOT_MS = 100;
 export interface RecordedReplica extends ObservedReplica {
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** Of the log, committed or not. */
+  /** The index of the last log entry, which may be uncommitted. */
   readonly lastIndex: number;
   readonly entryAt: (index: number) => { readonly term: number } | undefined;
 }
@@ -74,18 +74,18 @@ export class Recorder {
   #newer: Note[] = [];
   #turnedAt = monotonicMs();
   #last: (Pick<RecordedReplica, "role" | "term" | "leader" | "commitIndex" | "lastIndex"> & { at: number }) | undefined;
-  /** Changes of the indexes in a second. */
+  /** Counts the index changes in the current second. */
   readonly #changes = { since: 0, count: 0 };
   /** The state before the oldest note: a cluster without writes doesn't change for hours. */
   #before: Note | undefined;
   /**
-   * Appends of a second on the leader's clock, and which of them are kept: those sent in a millisecond with these bits
-   * all zero.
+   * The sampling state for the current second on the leader's clock. An append is recorded if the `mask` bits of its
+   * send timestamp are all zero.
    */
   readonly #appends = { since: 0, count: 0, kept: 0, mask: 0 };
   readonly #calls = { slot: 0, quick: 0, slow: 0 };
 
-  /** Call it after every turn. */
+  /** Records any change of the Raft state. Call it after every event loop iteration. */
   observe(replica: RecordedReplica): void {
     const { role, term, leader, commitIndex, appliedIndex, lastIndex } = replica;
     const last = this.#last;
@@ -108,7 +108,7 @@ export class Recorder {
     this.#note("deliver", message.from, message);
   }
 
-  /** A call of a client has ended. */
+  /** Records a completed client call. */
   called({ name, service }: Pick<Method, "name" | "service">, status: number, ms: number): void {
     if (service !== "etcdserverpb.KV" && service !== "keelsonpb.Counters") return;
     const at = monotonicMs();
@@ -181,7 +181,7 @@ export class Recorder {
     }
     appends.count++;
     if ((Math.floor(sentAt) & appends.mask) !== 0) return false;
-    // Far more than in the last second: fewer are kept from now on.
+    // The rate is far higher than in the previous second, so halve the sampling rate immediately.
     if (++appends.kept > 2 * APPENDS_PER_SECOND)
       Object.assign(appends, { kept: APPENDS_PER_SECOND, mask: 2 * appends.mask + 1 });
     return true;

@@ -7,9 +7,9 @@ import type { ClusterView } from "./cluster-view.ts";
 import { leaseIdOf } from "./lease-view.ts";
 import { servePage } from "./pages.ts";
 
-/** More than a member keeps. */
+/** The largest `seconds` parameter, which exceeds the history that a member keeps. */
 const SECONDS_MAX = 600;
-/** Leases whose time one request may ask for. */
+/** The maximum number of lease TTLs that one request may ask for. */
 const TIMED_MAX = 300;
 
 const LEASES_PATH = "/ui/leases";
@@ -18,18 +18,18 @@ const TRACE_PATH = "/ui/last-30-s.jsonl";
 /** The paths below /ui that are not files of the site. */
 export const UI_DATA_PATHS: readonly string[] = ["/ui/figures", LEASES_PATH, RIGHTS_PATH, TRACE_PATH];
 
-/** All other errors refuse the caller. */
+/** HTTP status codes by RPC error code. All other errors map to 401. */
 const STATUS_BY_CODE: Partial<Record<RpcCode, number>> = { "out-of-range": 400, "not-found": 404, unavailable: 503 };
 
 export interface UiOptions {
   readonly view: ClusterView;
   /** Rejects with RpcError if the cluster has users and the request is not authenticated. */
   readonly requireUser: (request: HttpRequest) => Promise<Principal | undefined>;
-  /** The access log. It gets the requests that read keys. */
+  /** Writes to the access log. Called only for requests that read keys. */
   readonly accessed: ((event: AccessEvent) => void) | undefined;
 }
 
-/** Answers a GET or HEAD that was admitted. */
+/** Serves a GET or HEAD request that has passed the browser checks. */
 export async function serveUi(
   options: UiOptions,
   url: URL,

@@ -2,7 +2,7 @@
 
 /** Times are in ms on the clock of the reporting member, so only differences are meaningful. */
 export interface ClusterStatus {
-  /** The member that answers, by its id in hexadecimal like all ids here. */
+  /** The ID of the responding member. All IDs in these types are hexadecimal. */
   readonly self: string;
   /** --ui=write */
   readonly isWritable: boolean;
@@ -14,12 +14,12 @@ export interface ClusterStatus {
 
 export interface ListedMember {
   readonly id: string;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
-  /** It has answered the last poll, or is connected and has never answered one. */
+  /** Whether the member responded to the last poll, or is connected but has never sent a report. */
   readonly isUp: boolean;
   /** Its last report; absent if there was none since this member started. */
   readonly figures?: MemberReport | undefined;
@@ -36,18 +36,18 @@ export interface MemberReport {
   readonly standing: RoleChange;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** Of the log, committed or not. */
+  /** The index of the last log entry, which may be uncommitted. */
   readonly lastIndex: number;
   readonly revision: number;
-  /** Earlier revisions are gone. */
+  /** Revisions before this one have been compacted. */
   readonly compactRevision: number;
   readonly keys: number;
   readonly databaseBytes: number;
-  /** 0: no quota. */
+  /** The storage quota, or 0 if there is none. */
   readonly quotaBytes: number;
-  /** "nospace", "corrupt". */
+  /** The active alarms: "nospace" or "corrupt". */
   readonly alarms: readonly string[];
-  /** The last seconds, oldest first; as many as were asked for, and no more than the member keeps. */
+  /** Per-second samples, oldest first. Limited to the requested number and the retention period. */
   readonly seconds: readonly Second[];
   /**
    * The changes of role, term or leader in the retained period, oldest first. The first one is the state at its
@@ -58,12 +58,12 @@ export interface MemberReport {
   readonly links: readonly LinkChange[];
 }
 
-/** A member's role, term and leader from a moment on. */
+/** A change of a member's role, term or leader. */
 export interface RoleChange {
   readonly at: number;
   readonly role: "leader" | "follower" | "candidate" | "pre-candidate" | "learner";
   readonly term: number;
-  /** The leader that it knows. */
+  /** The leader's ID, if known. */
   readonly leader?: string | undefined;
 }
 
@@ -81,13 +81,13 @@ export interface Second {
   readonly writes: number;
   /** A histogram of the reads and writes, by the upper bound of their latency. It omits calls that wait by design. */
   readonly latencies: readonly (readonly [ms: number, count: number])[];
-  /** The average sync of the log; absent if there was none. */
+  /** The mean WAL sync latency. Absent if there was no sync. */
   readonly syncMs?: number;
 }
 
 /** The permissions of the requesting user. */
 export interface Rights {
-  /** It may do everything, and the lists are empty. Also true while authentication is off. */
+  /** Whether the user has all permissions, in which case the lists are empty. Also true if authentication is off. */
   readonly isRoot: boolean;
   /** Sorted and disjoint. */
   readonly read: readonly KeySpan[];
@@ -102,19 +102,19 @@ export interface KeySpan {
 
 /** The counts cover all leases that the user may see; the lists are bounded. */
 export interface LeaseOverview {
-  /** False: no majority has confirmed this member's state, which may be old. */
+  /** False if no quorum has confirmed this member's state, so that the data may be stale. */
   readonly isCurrent: boolean;
-  /** The user may not read all keys, so there may be more than is counted. */
+  /** Whether the user lacks access to some keys, so that the counts may be incomplete. */
   readonly isRestricted: boolean;
   readonly contestCount: number;
-  /** Those with the longest queues, by name. */
+  /** The locks and elections with the longest queues, sorted by name. */
   readonly contests: readonly Contest[];
   readonly leaseCount: number;
-  /** The first ones in `order`. */
+  /** The first leases according to `order`. */
   readonly leases: readonly ListedLease[];
-  /** "ttl": by the granted TTL, because the leader did not report the expiries. */
+  /** The sort order. "ttl" sorts by granted TTL, and is used if the leader did not report expiry times. */
   readonly order: "expiry" | "ttl";
-  /** By lease, as far as the leader has answered. */
+  /** The TTLs that the leader reported, by lease ID. */
   readonly times: Readonly<Record<string, { readonly remainingSeconds: number; readonly grantedSeconds: number }>>;
 }
 

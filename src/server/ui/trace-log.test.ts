@@ -15,7 +15,7 @@ const entryOf = (index: number, term: number, command: MemberCommand): Entry => 
   return { index, term, type: "command", command: bytes };
 };
 
-/** Terms and texts of a log after these ends, for a member that has `entries` itself. */
+/** Returns the traced log after a sequence of last (index, term) pairs. `entries` is the local member's log. */
 function logAfter(entries: readonly Entry[], ends: readonly (readonly [index: number, term: number])[]) {
   const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: entries.length });
   const state = new RunState();

@@ -1,11 +1,11 @@
-// The logs side by side in the trace of a cluster. Members record only their last index and its term. The entries
-// themselves are read from the log of the member that makes the trace: entries of equal index and term are equal, and
-// so are all before them (§5.3).
+// Reconstructs each member's Raft log for the cluster trace. Members record only their last index and term. The entries
+// are read from the local member's log, which is valid by the Log Matching Property (§5.3): if two logs have an entry
+// with the same index and term, they are identical up to that entry.
 import { decodeText } from "../../base/index.ts";
 import { decodeProposal, type MemberCommand } from "../../db/replica/index.ts";
 import type { Entry } from "../../raft/index.ts";
 
-/** If the log has grown by more since the last note, only its newest entries are traced. */
+/** The maximum number of entries to trace per recorded state change. Only the newest entries are kept. */
 const ENTRIES_MAX = 5;
 const KEY_CHARACTERS_MAX = 60;
 /** Larger commands are not decoded: a transaction may have thousands of parts. */
@@ -24,13 +24,13 @@ type LogChange =
   | { readonly kind: "compact"; readonly to: number; readonly term: number };
 
 export interface KnownLog {
-  /** Undefined: compacted, or not there yet. */
+  /** Returns undefined if the entry has been compacted or does not exist yet. */
   readonly entryAt: (index: number) => Entry | undefined;
   /** The trace names the keys of entries up to this index. */
   readonly keysUpTo: number;
 }
 
-/** Follows the log of one member from note to note. */
+/** Tracks one member's log across its recorded state changes. */
 export class FollowedLog {
   readonly #known: KnownLog;
   /** The terms of the traced entries, by index. */
@@ -52,7 +52,7 @@ export class FollowedLog {
       if (isEqual && known === undefined) break;
       const traced = index <= this.#last ? this.#terms.get(index) : undefined;
       const term = known?.term ?? Math.min(traced ?? lastTerm, lastTerm);
-      if (traced === term) break; // and so are all before it
+      if (traced === term) break; // this entry and all earlier entries are already in the trace
       entries.unshift({ index, term, ...(known && contentOf(known, index <= this.#known.keysUpTo)) });
     }
     const changes: LogChange[] = [];
