@@ -1,5 +1,5 @@
 // The access matrix: every RPC and HTTP route, by every transport, as every kind of caller, at a member in every state.
-// No answer may contain a marked secret, no call may be accepted without its credentials, and the cluster must not
+// No response may contain a marked secret, no call may be accepted without its credentials, and the cluster must not
 // change.
 //
 // Root then makes the same calls. It must see the secrets and cause the changes, which proves that the requests and the

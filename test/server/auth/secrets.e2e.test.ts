@@ -1,5 +1,5 @@
-// Passwords, tokens, values and private keys appear in nothing that a member prints or shows, whatever is done with
-// them (as in CVE-2021-28235).
+// Passwords, tokens, values and private keys must never appear in a member's logs or diagnostic endpoints (compare
+// CVE-2021-28235).
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
@@ -13,13 +13,13 @@ import type { Message } from "../../support/wire/messages.ts";
 import { encode } from "../../support/wire/protobuf.ts";
 import { callRpc, type RequestOf, type Rpc } from "../../support/wire/rpcs.ts";
 
-/** In every password and value, and in every token that the test makes up. */
+/** A marker that is part of every password, value and forged token in this test. */
 const MARK = "hush-hush-hush";
 const [PASSWORD, NEXT_PASSWORD, WRONG_PASSWORD] = [`${MARK}-1`, `${MARK}-2`, `${MARK}-3`];
-/** In a key, which the access log may tell. It shows that the search finds what is there. */
+/** A key name, which the access log may contain. It is a positive control for the search. */
 const TOLD = "no-secret-at-all";
 
-/** How a text may look in a log: as it is, as bytes, or in base64 after any other text. */
+/** Returns the encodings in which a text could appear in a log: plain, as bytes, or in base64 at any alignment. */
 function formsOf(text: string): readonly string[] {
   const bytes = Buffer.from(text);
   const inBase64 = [0, 1, 2].map((before) =>
@@ -39,7 +39,7 @@ function formsOf(text: string): readonly string[] {
 
 const isIn = (text: string, output: string): boolean => formsOf(text).some((form) => output.includes(form));
 
-/** A member that tells as much as it can, with every file that holds a secret. */
+/** Starts a member with the most verbose logging, and with every kind of secret file. */
 async function startTalkative(
   t: TestContext,
 ): Promise<{ member: MemberProcess; secureUrl: string; keys: readonly string[] }> {
@@ -74,7 +74,7 @@ async function startTalkative(
   return { member, secureUrl, keys };
 }
 
-/** Uses passwords, tokens and values rightly and wrongly; gives the tokens. */
+/** Sends passwords, tokens and values in both valid and invalid requests. Returns the issued tokens. */
 async function useSecrets({ clientUrl }: MemberProcess): Promise<readonly string[]> {
   const channel = await Channel.connect(clientUrl);
   const tokens: string[] = [];
@@ -103,7 +103,7 @@ async function useSecrets({ clientUrl }: MemberProcess): Promise<readonly string
   return tokens;
 }
 
-/** Requests that stop in the middle, or are none. */
+/** Sends truncated and malformed requests. */
 async function sendBroken(channel: Channel, clientUrl: string, tokens: readonly string[]): Promise<void> {
   const put: Message<"PutRequest"> = { key: TOLD, value: MARK };
   const signIn = encode("AuthenticateRequest", { name: "ann", password: WRONG_PASSWORD });
@@ -120,7 +120,7 @@ async function sendBroken(channel: Channel, clientUrl: string, tokens: readonly 
   }
 }
 
-/** A client that ends its handshake, and one that never begins it. */
+/** Connects with a completed TLS handshake, with a failed handshake, and without TLS. */
 async function useTls(url: string): Promise<void> {
   const { port } = new URL(url);
   for (const options of [{ rejectUnauthorized: false }, { ca: [] }]) {

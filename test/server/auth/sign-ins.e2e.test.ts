@@ -34,7 +34,7 @@ after(async () => {
   await cluster.stop();
 });
 
-/** Starts calls that each need a hash, on a connection of their own. Resolves after the first answer. */
+/** Sends many calls that each need a bcrypt hash on a separate connection. Resolves after the first response. */
 async function flood(count: number, send: (own: Channel, at: number) => Promise<unknown>) {
   const own = await Channel.connect(url);
   let answered = 0;

@@ -1,4 +1,4 @@
-// Tokens of real members: the replacement of their key, --auth-token-ttl, and keys for JWTs that don't fit.
+// Tests auth tokens on real members: key rotation, --auth-token-ttl, and unusable JWT keys.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
@@ -56,7 +56,7 @@ test("`auth rotate-token-key` voids tokens at every member, also after a restart
 test("with --auth-token-ttl an idle token expires, also for the cluster page, and the client signs in again", async (t) => {
   const { cluster, client, token } = await withRoot(t, { size: 1, flags: ["--auth-token-ttl=2"] });
   await client.put("k", "before");
-  await delay(2100); // any look at the token would extend it
+  await delay(2100); // polling with the token would extend its lifetime
   const page = await fetch(`${cluster.member(0).clientUrl}/ui/figures`, { headers: { authorization: token } });
   assert.match(await page.text(), INVALID);
   assert.match(await postToGateway(cluster.member(0), "kv/range", { key: "aw==" }, { authorization: token }), INVALID);

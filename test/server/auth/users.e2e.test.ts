@@ -1,4 +1,4 @@
-// Users of three real members: what one member is told counts at all of them, whatever happens to them.
+// Tests authentication on three real members: a change on one member applies to all, even across pauses and restarts.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import net from "node:net";
@@ -13,10 +13,10 @@ import { callRpc, type RequestOf, type ResponseOf, type Rpc, WATCH_PATH } from "
 
 let cluster: Cluster;
 let root: string;
-/** Resolve when strangers who never get as far as a request are disconnected. */
+/** These resolve when the member closes the connections that never send a complete request. */
 let silent: readonly Promise<unknown>[];
 
-/** Calls one member; throws what it refuses. */
+/** Calls one member, and throws if the call is rejected. */
 async function call<R extends Rpc>(
   { clientUrl }: MemberProcess,
   rpc: R,
@@ -145,7 +145,7 @@ test("a member that was suspended delivers nothing that was written after a perm
   await until(() => responses.length === 1);
   late.signal("SIGSTOP");
   await delay(50); // it may still run for a moment
-  create(); // by the permission that this member knows
+  create(); // this member has not seen the revocation yet
   await call(leader, "UserRevokeRole", { name: "eve", role: "eve" }, root);
   await call(leader, "Put", key("eve"), root);
   late.signal("SIGCONT");

@@ -1,4 +1,5 @@
-// Copies, moves and forced members with real processes: clusters never mix. The system "join" covers their races.
+// Tests with real processes that copied volumes, address changes and --force-new-cluster never mix two clusters. The
+// simulator's "join" system covers the race conditions.
 import assert from "node:assert/strict";
 import { cpSync, readdirSync } from "node:fs";
 import { describe, test } from "node:test";
@@ -30,7 +31,7 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
       await createLike(cluster, m3, "clone"),
       await createLike(cluster, m3, "foreign"),
     ];
-    m3.addFlags("--initial-cluster-state=existing"); // like an earlier release, it doesn't answer /process
+    m3.addFlags("--initial-cluster-state=existing"); // like an earlier release, it doesn't serve /process
     await copyVolume(m3, full.dataDir);
     cpSync(full.dataDir, clone.dataDir, { recursive: true });
     for (const copy of [empty, full]) copy.addFlags(`--initial-advertise-peer-urls=${m3.peerUrl}`);

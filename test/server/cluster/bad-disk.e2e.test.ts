@@ -19,7 +19,10 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
   });
   after(() => cluster.stop());
 
-  /** The leader, a client that begins at it, and one that knows only a follower. All members are ready. */
+  /**
+   * Waits until all members are ready. Returns the leader, a client that connects to it first, and a client that uses
+   * only a follower.
+   */
   async function scene() {
     for (const member of cluster.members) await member.ready();
     const at = await cluster.leader();
@@ -46,7 +49,7 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
     assert.equal(await get(leader, "/livez"), "ok\n");
   });
 
-  // After quick appends, the event loop itself may be the one that hangs. Either way must end the leadership.
+  // After fast appends, the write that hangs may block the event loop itself. Both cases must cause a leader change.
   for (const isPooled of [true, false])
     test(`is replaced when it hangs ${isPooled ? "in the thread pool" : "after quick appends"}`, async () => {
       await using parts = await scene();

@@ -1,4 +1,4 @@
-// A release that can't open sound stores, rolled onto a member under --initial-cluster-state=auto.
+// Upgrades a member with --initial-cluster-state=auto to a buggy release that can't open an intact store.
 import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";

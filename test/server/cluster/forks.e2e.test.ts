@@ -1,4 +1,5 @@
-// All volumes are restored from snapshots of different ages. The commands that the forked member prints are run.
+// Restores all volumes from snapshots of different ages, so that one member's log diverges. The tests then run the
+// recovery commands that this member logs.
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import path from "node:path";
@@ -12,7 +13,7 @@ import { runKeelson } from "../../support/run-program.ts";
 
 const flags = ["--election-timeout=500"];
 
-/** Runs the command with this beginning that the member has printed in quotes. */
+/** Runs the quoted command from the member's log that starts with `beginning`. */
 async function runPrinted(member: MemberProcess, beginning: string, cwd: string, ...more: string[]): Promise<string> {
   const [, command = ""] = new RegExp(`"keelson (${beginning}[^"\\\\]*)`).exec(member.log) ?? assert.fail(member.log);
   const words = command.split(" ").map((word) => (word === "forked.db" ? path.join(cwd, word) : word));

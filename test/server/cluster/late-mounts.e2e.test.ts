@@ -1,5 +1,5 @@
-// Members that start before their disks are mounted. A symbolic link stands for the mount point: like a mount, a change
-// of it gives the same paths other files, and leaves open files as they are.
+// Tests members that start before their disks are mounted. A symbolic link simulates the mount point: like a mount,
+// retargeting it changes the files at the same paths, and does not affect open files.
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import { describe, test } from "node:test";

@@ -1,4 +1,4 @@
-// The metrics of leases, compaction, snapshots, peers and clients count what etcd's count.
+// The metrics for leases, compaction, snapshots, peers and clients must have the same meaning as in etcd.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";

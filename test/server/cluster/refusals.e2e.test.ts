@@ -1,4 +1,5 @@
-// A member without a quorum: it refuses definitely the requests that it has not passed on.
+// A member without a quorum rejects the requests that it has not forwarded, with an error that shows that they were not
+// applied.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";

@@ -1,4 +1,5 @@
-// The repairs of --initial-cluster-state=auto with real processes and files. The system "join" covers their races.
+// Tests the automatic repairs of --initial-cluster-state=auto with real processes and files. The simulator's "join"
+// system covers the race conditions.
 
 import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -120,7 +121,8 @@ describe("repairs", { concurrency: 2 }, () => {
     renameSync(snapshot, follower.dataDir);
     await cluster.startMembers([follower]);
     assert.equal(await read(follower, "c"), "1");
-    // Only the leader that received its acknowledgements can know. After an election it just catches up.
+    // Only the leader that received the acknowledgements can detect the rollback. After an election, the follower just
+    // catches up.
     if (leader.log.includes("has lost its log") && !/became leader/.test(other.log))
       assert.deepEqual(setAside(follower), [`member.removed-${before[follower.name]?.toString(16)}`]);
 

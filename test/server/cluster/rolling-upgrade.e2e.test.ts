@@ -1,4 +1,4 @@
-// Three members of each release are replaced by today's under load, one at a time.
+// Upgrades a three-member cluster from each release to the current version, one member at a time and under load.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
@@ -16,13 +16,13 @@ import { Channel } from "../../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
 
 const ROOT_USER = { name: "root", password: "password of root" };
-/** Between the calls of each caller. Without it, the load takes the processor from the members that start. */
+/** The pause between a client's calls. Without it, the load would starve the starting members of CPU time. */
 const PAUSE_MS = 10;
 
 /** Writes one key after the other through one member, without retrying, and remembers which were acknowledged. */
 class Writer {
   readonly acknowledged: string[] = [];
-  /** What failed while the member was not being restarted. */
+  /** The writes that failed while the member was not being restarted. */
   readonly failures: string[] = [];
   failedAtRestarts = 0;
   isRestarting = false;
@@ -163,7 +163,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
   const options = { endpoints: cluster.clientUrls, credentials, requestTimeoutMs: 60_000 };
   await using client = new Client(options);
-  // The clients of 0.3.0 and later releases contend with today's client for the same lock.
+  // The clients of 0.3.0 and later releases contend with the current client for the same lock.
   await using oldClient = CLUSTER_VERSIONS[release] >= 5 ? new (await clientOf(old))(options) : undefined;
   const sessions = useLocksAndTtls(client, oldClient === undefined ? [] : [oldClient]);
   const counted = await eventually("the old members take an increment", () => client.increment("counted"));
@@ -182,7 +182,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   };
   await restart(0);
   await restart(1);
-  await restart(1, old); // until all are upgraded, there is a way back
+  await restart(1, old); // rollback is possible until all members are upgraded
   await restart(1);
   await restart(2);
   for (const member of cluster.members) await converted(member);

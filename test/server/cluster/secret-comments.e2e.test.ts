@@ -1,4 +1,4 @@
-// The upgrade of a cluster whose secret files begin with a comment, which Keelson 0.2 signs with.
+// Upgrades a cluster whose peer secret files begin with a comment, which Keelson 0.2 uses as the secret.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
@@ -44,7 +44,7 @@ test("members that share only a comment are upgraded in turn; then it admits no 
   }
   assert.doesNotMatch(m1.log + m2.log, /another secret|Ansible/);
 
-  // The newcomer runs the old release, which offers the comment.
+  // The joining member runs the old release, which authenticates with the comment.
   newcomer.start();
   await eventually("the request to join is refused", () => (m1.log + m2.log).includes("it proves only a # line"));
   await newcomer.kill();

@@ -1,4 +1,4 @@
-// Members and a command beside a name whose name server is silent.
+// Tests members and the CLI when DNS queries for one host name get no response.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";

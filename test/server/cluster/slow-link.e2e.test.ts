@@ -7,9 +7,9 @@ import { Client, IndeterminateError } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 
 const VALUE_BYTES = 1_400_000;
-/** The value needs 3 s. */
+/** At this rate, the value takes 3 s to transfer. */
 const BYTES_PER_MS = 460;
-/** Stands for a packet above the MTU of a path: a connection passes nothing from this text on. */
+/** Simulates a packet above the path MTU: a connection drops all data from this marker onwards. */
 const LOST = "too large for the path";
 
 test("a put that fills the links for longer than an election timeout costs no election, and is sent once", async (t) => {

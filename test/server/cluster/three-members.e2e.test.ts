@@ -21,7 +21,7 @@ after(() => cluster.stop());
 
 const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-/** All of them hold the same at the same revision. */
+/** Asserts that all members have the same hash at the same revision. */
 async function requireEqualStores(endpoints: readonly string[]): Promise<void> {
   await using first = new Client({ endpoints: endpoints.slice(0, 1) });
   const { header } = await first.get("x");
@@ -79,7 +79,7 @@ test("a leader that is stopped hands over first", async () => {
 
 test("a fourth member joins with the leader's store, leads one that never heard of it, and is removed", async () => {
   await using client = new Client({ endpoints: cluster.clientUrls, requestTimeoutMs: 30_000 });
-  // More than the log keeps for followers: the new member needs the store itself.
+  // Write more entries than the log retains, so that the new member needs a snapshot.
   for (let round = 0; round < 28; round++) {
     await Promise.all(Array.from({ length: 200 }, (_, at) => client.put(`key${at}`, `value ${round}`)));
   }
@@ -122,7 +122,7 @@ test("after a power cut a member with an empty disk does not vote for a new begi
   rmSync(wiped.dataDir, { recursive: true });
   wiped.start();
   await wiped.logs("data directory is empty: waiting for other members");
-  witness.start(); // one of three: it cannot elect a leader, and knows enough
+  witness.start(); // no quorum, but this member knows that the wiped member has run before
   assert.equal(await wiped.ended(), 2);
   assert.match(wiped.log, /has already been bootstrapped in cluster [0-9a-f]+, but its data directory is empty/);
   late.start();

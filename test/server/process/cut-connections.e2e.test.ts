@@ -1,7 +1,7 @@
-// No connection ends a member or a page server: valid exchanges are pipelined, cut at generated points, and then closed
+// No connection may crash a member or page server: valid requests are pipelined, cut at random points, and then closed
 // or reset.
 //
-//   KEELSON_SEED=17 KEELSON_CASES=20000   draws other cases, and more
+//   KEELSON_SEED=17 KEELSON_CASES=20000   runs more cases with a different seed
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";

@@ -11,7 +11,7 @@ import { eventually } from "../../support/eventually.ts";
 import { KEELSON } from "../../support/repository.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-/** The processes whose command line names the directory, but for that of `keelson dev` itself: it is gone. */
+/** Returns the PIDs of the `keelson serve` processes whose command line contains the directory. */
 function membersIn(directory: string): readonly number[] {
   const { stdout } = spawnSync("ps", ["-ewwo", "pid=,args="], { encoding: "utf8" });
   return stdout

@@ -1,4 +1,4 @@
-// A process whose log file hangs: a pipe that nothing reads, written as files are. Exits with status 7.
+// Simulates a hung log file with blocking writes to a pipe that has no reader. Exits with status 7.
 
 import { constants, openSync } from "node:fs";
 import { writeLastLinesAtExit } from "../../../src/server/log/log.ts";

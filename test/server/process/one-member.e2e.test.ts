@@ -1,4 +1,4 @@
-// One member as a process: its endpoints, its refusals to start, and its shutdown.
+// Tests a single member process: its HTTP endpoints, startup errors and shutdown.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import http from "node:http";
@@ -20,7 +20,7 @@ after(() => cluster.stop());
 const url = (): string => cluster.member(0).clientUrl;
 const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-/** fetch decides about Host and Origin itself. */
+/** Uses node:http, because fetch does not allow setting Host and Origin. */
 function getWith(headers: Record<string, string>, clientUrl = url()): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     http

@@ -1,4 +1,4 @@
-// A member during start-up: its answers, and its exit if it can't start.
+// Tests a member's responses during startup, and its exit if it can't start.
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -62,7 +62,7 @@ test("a member that reads its data is alive and not ready, and says why", async 
   for (let round = 0; round < 8; round++) await Promise.all(Array.from({ length: 50 }, putMany));
   const readingMark = path.join(member.dataDir, "member", "reading");
   const answers = new Set<string>();
-  // On a busy machine this process may miss a whole reading.
+  // On a busy machine, this process may miss the whole loading phase.
   for (let starts = 0; starts < 5 && answers.size === 0; starts++) {
     await member.kill();
     member.start();

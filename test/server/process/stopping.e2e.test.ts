@@ -1,4 +1,4 @@
-// SIGTERM ends a member in every phase, whatever its peers do.
+// SIGTERM must stop a member in every phase, regardless of what its peers do.
 import assert from "node:assert/strict";
 import { rmSync, symlinkSync } from "node:fs";
 import net from "node:net";
@@ -15,13 +15,13 @@ interface SilentPeer {
   readonly url: string;
   /** Resolves when anything has arrived. */
   readonly reached: Promise<void>;
-  /** Resolves when a member has connected and introduced itself. */
+  /** Resolves when a member has connected and started the peer handshake. */
   readonly called: Promise<void>;
-  /** Answers every member that has connected: they are welcome. */
+  /** Accepts the handshake of every member that has connected. */
   answer(): void;
 }
 
-/** Accepts connections, and answers nothing until it is told to. */
+/** Starts a fake peer that accepts connections, but does not respond until `answer` is called. */
 async function silentPeer(t: TestContext): Promise<SilentPeer> {
   const reached = Promise.withResolvers<void>();
   const called = Promise.withResolvers<void>();
@@ -88,7 +88,8 @@ test("a removed member stops cleanly while its data directory is being deleted",
   assert.ok(id !== undefined);
   const inData = (name: string): string => path.join(member.dataDir, "member", name);
   for (const name of ["wal", "store"]) rmSync(inData(name), { recursive: true });
-  symlinkSync(inData("wal/gone"), inData("identity.json.new")); // the rest vanishes just when it records its removal
+  // Makes the write that records the removal fail with ENOENT.
+  symlinkSync(inData("wal/gone"), inData("identity.json.new"));
   await client.cluster.remove(id);
   assert.equal(await member.ended(), 0);
   await member.logs(/ENOENT/);

@@ -1,4 +1,4 @@
-// Members whose data has come apart.
+// Tests the detection of members whose data has diverged.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";

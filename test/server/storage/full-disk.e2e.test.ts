@@ -9,8 +9,8 @@ import { dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 
 /**
- * Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start
- * writes.
+ * File size limits in 512-byte blocks. `running` is 17 MiB, slightly more than a log segment. `starting` is less than a
+ * member writes at startup.
  */
 const FILE_BLOCKS = { running: 34_816, starting: 64 };
 const VALUE = Buffer.alloc(200_000, "x");

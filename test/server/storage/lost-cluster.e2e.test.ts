@@ -1,5 +1,5 @@
-// A cluster that lost its majority for good: what one member holds is saved from its files, and goes on as a cluster of
-// one.
+// Tests recovery from permanent quorum loss: backing up one member's files, and restarting that member as a
+// single-member cluster.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

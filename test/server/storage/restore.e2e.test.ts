@@ -1,4 +1,4 @@
-// From a running member to a backup, from the backup to a new cluster of three.
+// Backs up a running member, and restores the backup into a new three-member cluster.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,4 @@
-// Logs with an entry that stops, or once stopped, every member that applies it.
+// Logs with an entry that crashes, or used to crash, every member that applies it.
 //
 // Release 0.2.0 (59485f49) wrote the fixture, the directory of a single member. It received a put of "a", a
 // transaction, a put of "c", and the same transaction again. That one deletes all keys from "a" on, and then creates

@@ -1,5 +1,4 @@
-// A member that serves clients over TLS, with the programs that people use: etcdctl, and curl as browsers and probes
-// do.
+// Tests client TLS with real tools: etcdctl, and curl in place of browsers and health probes.
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";

@@ -12,8 +12,8 @@ import { TestAuthority } from "../../support/pki/openssl-authority.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 /**
- * Puts a key again and again until `stop`, which resolves when the number of puts is right. The member that handles a
- * put may stop and leave its outcome unknown; every other failure rejects `stop`.
+ * Puts a key repeatedly until `stop` is called, which then verifies the key's version. A put may have an unknown
+ * outcome if its member stops. Any other failure makes `stop` reject.
  */
 function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
   let isStopped = false;
@@ -42,7 +42,7 @@ function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
   };
 }
 
-/** Restarts one member after the other, with the flags that `change` makes of theirs. */
+/** Performs a rolling restart, and applies `change` to each member's flags. */
 async function restartEach(cluster: Cluster, change: (flags: readonly string[]) => readonly string[]): Promise<void> {
   for (const member of cluster.members) {
     assert.equal(await member.stop(), 0);
@@ -53,8 +53,7 @@ async function restartEach(cluster: Cluster, change: (flags: readonly string[]) 
 }
 
 /**
- * The status with which the peer port answers a question without TLS and without a proof; undefined: the connection
- * fails.
+ * Returns the peer port's HTTP status for an unauthenticated plaintext request, or undefined if the connection fails.
  */
 function askPlainly(peerUrl: string): Promise<number | undefined> {
   return new Promise((resolve) => {
@@ -74,7 +73,7 @@ async function startCluster(t: TestContext, flags: readonly string[] = []): Prom
 
 test("a running cluster moves to TLS and a secret without an outage, and a new member joins", async (t) => {
   const authority = new TestAuthority();
-  // This certificate is for servers only, so members connect only if they call with the second one.
+  // This is a server-only certificate, so members can connect only by using the separate client certificate.
   const { certFile, keyFile } = authority.issue("member", { san: "IP:127.0.0.1\nextendedKeyUsage=serverAuth" });
   const caller = authority.issue("caller");
   const tlsFlags = [

@@ -1,4 +1,5 @@
-// Root's connection to a member, by certificate: it sets a cluster up, and reads everything that a call could change.
+// A connection that authenticates as root with a certificate. It sets up the cluster, and reads all state that a call
+// could change.
 import assert from "node:assert/strict";
 import {
   create,

@@ -1,10 +1,10 @@
-// Collects all that a member sends in answer to one call, and decides whether the member accepted the call.
+// Collects a member's complete response to one call, and determines whether the member accepted the call.
 import { fromBinary } from "@bufbuild/protobuf";
 import type { Call } from "./calls.ts";
 import { type Secret, type Secrets, Stage } from "./secrets.ts";
 
 export interface Answer {
-  /** "closed": the connection ended without a verdict. "hung": nothing ended the call. */
+  /** "closed" means that the connection closed without a status, and "hung" that the call never completed. */
   readonly outcome: "accepted" | "refused" | "closed" | "hung";
   readonly secrets: readonly Secret[];
   /** Headers, body and trailers, with one character per byte. */
@@ -68,7 +68,7 @@ export class AnswerReader {
     else if (this.#outcome !== "accepted") this.#outcome = "refused";
   }
 
-  /** For each new message, whether it is a result. A watcher is refused by a message, not by a status. */
+  /** Yields whether each new message is a successful result. A watch is rejected by a message, not by a status. */
   *#grpcMessages(): Generator<boolean> {
     while (this.#rest.length >= GRPC_PREFIX_BYTES && this.#call.method !== undefined) {
       const bytes = Buffer.from(this.#rest, "latin1");
@@ -81,7 +81,7 @@ export class AnswerReader {
   }
 
   *#jsonLines(): Generator<boolean> {
-    // The answer to a unary call has no line break at its end.
+    // The response to a unary call has no line break at its end.
     if (this.#call.method?.methodKind === "unary" && this.#outcome === "closed")
       yield !this.#rest.startsWith('{"error"');
     const lines = this.#rest.split("\n");

@@ -13,7 +13,7 @@ export interface Caller {
   /** A caller with a certificate uses TLS. */
   readonly certificate?: CertifiedKey;
   readonly has: Level;
-  /** The last stage in which it could read everything. */
+  /** The last stage in which this caller was allowed to read all keys. */
   readonly permittedUntil: Stage;
 }
 
@@ -24,7 +24,7 @@ const ROOT = { has: "permission", permittedUntil: Stage.afterRevocation } as con
 
 export const ROOT_BY_CERTIFICATE: Caller = { ...ROOT, name: "root's certificate", certificate: CERTIFICATES.root };
 
-/** Its token differs from the expired one only in its age. */
+/** Returns root with a fresh token, which differs from the expired token only in its age. */
 export async function rootByToken(cluster: GuardedCluster): Promise<Caller> {
   return { ...ROOT, name: "root", token: await rootToken(cluster, { ageSeconds: 0 }) };
 }
@@ -35,8 +35,8 @@ export function formerRoot({ history }: GuardedCluster): Caller {
 }
 
 /**
- * Callers that may read no secret. Those without a token don't depend on the kind of tokens, so they call only with
- * simple ones.
+ * Returns the callers that must not read any secret. Callers without a token are independent of the token type, so they
+ * are tested only with simple tokens.
  */
 export async function refusedCallers(cluster: GuardedCluster): Promise<readonly Caller[]> {
   const { root, beforeRotation, deleted, unpermitted } = cluster.history.tokens;

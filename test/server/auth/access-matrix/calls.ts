@@ -15,7 +15,7 @@ export interface Transport {
   readonly port: keyof Ports;
   readonly protocol: "gRPC" | "HTTP/1.1" | "HTTP/2" | "WebSocket";
   readonly headers?: Readonly<Record<string, string>>;
-  /** The requests have the Origin of the cluster page. */
+  /** The requests have the Origin of the web UI. */
   readonly isFromPage?: true;
 }
 
@@ -24,7 +24,7 @@ export interface Call {
   readonly transport: Transport;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Undefined: a GET. */
+  /** Undefined for a GET request. */
   readonly body: Uint8Array | string | undefined;
   readonly expectation: Expectation;
   /** Undefined for an HTTP route. */
@@ -42,7 +42,7 @@ export const TRANSPORTS: readonly Transport[] = [
   { name: "the peer port", port: "peer", protocol: "HTTP/1.1" },
 ];
 
-/** Who may GET each path. Undefined: the path is new, and the test doesn't know yet. */
+/** Returns who may GET a path, or undefined for a path that has not been added to this test. */
 export function routeExpectation(path: string): Expectation | undefined {
   if (/^\/(health|version|metrics|debug\/vars|ui\/?|(livez|readyz)(\/\w+)?)$/.test(path)) return { needs: "nothing" };
   if (path === "/ui/leases") return { needs: "user", isLocal: true, shows: ["election value"], isFiltered: true };
@@ -85,8 +85,8 @@ function routeCalls(transport: Transport): readonly Call[] {
 }
 
 /**
- * The peer port asks for the peer secret before it looks at the path. These are the paths that do something for a
- * member.
+ * Returns the calls for the peer port. It checks the peer secret before the path, so only paths that it actually serves
+ * are tested.
  */
 function peerCalls(transport: Transport, { follower }: Targets): readonly Call[] {
   const call = { transport, headers: {}, expectation: NOT_SERVED, method: undefined };

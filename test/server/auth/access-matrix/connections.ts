@@ -68,7 +68,8 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Gives the call up if no call of this caller begins or ends for a long time. A slow machine still makes progress.
+   * Marks the call as hung if none of this caller's calls starts or finishes for a long time. An idle timeout tolerates
+   * slow machines.
    */
   supervise(reader: AnswerReader): void {
     this.#pending.add(reader);

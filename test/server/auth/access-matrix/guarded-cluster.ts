@@ -24,7 +24,7 @@ export type TokenKind = "simple" | "jwt";
 /** The ports of a member. Its client port serves with and without TLS. */
 export type Ports = Readonly<Record<"client" | "metrics" | "peer", number>>;
 
-/** The maximum: a busy machine causes no election, and no pending request times out. */
+/** The maximum election timeout, so that a busy machine causes neither elections nor request timeouts. */
 const STEADY = "--election-timeout=50000";
 /** For a member that has to reach a timeout. The others ignore its elections while they have a leader. */
 export const QUICK = "--election-timeout=1000";
@@ -45,7 +45,7 @@ export class GuardedCluster {
   readonly secrets = new Secrets();
   readonly jwtKey = this.secrets.mark({ kind: "JWT key" });
   readonly members: readonly [MemberProcess, MemberProcess, MemberProcess];
-  /** Root at member 1. */
+  /** A root connection to member 1. */
   readonly admin: Admin;
   readonly links: PeerProxies;
   /** The index of the last log entry of each stage that has ended. */
@@ -75,7 +75,7 @@ export class GuardedCluster {
     );
   }
 
-  /** Starts no member yet. */
+  /** Creates the cluster without starting any member. */
   static async create(tokenKind: TokenKind): Promise<GuardedCluster> {
     const cluster = await Cluster.create({ product: "keelson", size: 3, proxied: true });
     return new GuardedCluster(cluster, tokenKind, await freePorts(5));
@@ -209,7 +209,7 @@ export class GuardedCluster {
       this.tokenKind === "jwt" ? `--auth-token=${jwt}` : `--auth-token-ttl=${TOKEN_TTL_SECONDS}`,
       `--bcrypt-cost=${BCRYPT_COST}`,
       STEADY,
-      // Nothing but the missing permission stands between a caller and its change.
+      // Disable the other safeguards, so that only access control can reject a change.
       "--strict-reconfig-check=false",
       "--ui=write",
     ];
@@ -217,8 +217,8 @@ export class GuardedCluster {
 }
 
 /**
- * Starts a member that was added. It exits if the others take 2 s to answer, which a busy machine can cause: then it is
- * started again.
+ * Starts a member that was added. The member exits if its peers take 2 s to respond, which can happen on a busy
+ * machine, and is then restarted.
  */
 export async function join(member: MemberProcess): Promise<void> {
   await eventually(`${member.name} has joined`, async () => {
@@ -241,13 +241,13 @@ export function portsOf(member: MemberProcess): Ports {
 }
 
 interface RaftStatus {
-  /** "0": the member knows no leader. */
+  /** The leader's ID, or "0" if no leader is known. */
   readonly lead: string;
   readonly raftState: string;
   readonly applied: number;
 }
 
-/** A member's view of Raft. It needs no user, so a member reports it in every state. */
+/** Returns a member's Raft status from /debug/vars, which requires no authentication. */
 export async function raftStatus({ clientUrl }: MemberProcess): Promise<RaftStatus> {
   const vars = await (await fetch(`${clientUrl}/debug/vars`)).json();
   return (vars as { "raft.status": RaftStatus })["raft.status"];

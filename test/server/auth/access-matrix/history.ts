@@ -14,7 +14,7 @@ import type { Admin } from "./admin.ts";
 import { type DataKind, type Secrets, Stage } from "./secrets.ts";
 
 export const ALL_DATA = { key: Buffer.from("data/"), rangeEnd: Buffer.from("data0") };
-/** Its name is no secret; its value is. */
+/** A key whose name is public, but whose value is secret. */
 export const KNOWN_KEY = Buffer.from("data/known");
 export const ELECTION = Buffer.from("data/election");
 export const LOCK = Buffer.from("data/lock");
@@ -28,10 +28,10 @@ export const UNPERMITTED_USER = { name: "unpermitted", password: "password of un
 const OWN_KEY = Buffer.from("own");
 export const BCRYPT_COST = 4;
 
-/** The objects that requests aim at, as far as they differ between clusters. */
+/** The request targets that differ between clusters. */
 export interface Targets {
   readonly electionLeader: LeaderKey | undefined;
-  /** A voter that doesn't lead, if there is one. */
+  /** A voting follower, if there is one. */
   readonly follower: bigint;
   /** The third member, if there is one. */
   readonly third: bigint;
@@ -72,7 +72,7 @@ export async function writeHistory(
   secrets.add({ kind: "root's token" }, Buffer.from(tokens.root));
   await writeData(admin, secrets, Stage.afterAuth);
   await writeUser(admin, secrets, Stage.afterAuth);
-  // Both tokens are good, so only the revocation explains a later refusal.
+  // Confirm that both tokens work, so that a later rejection can only be due to the revocation.
   for (const token of [tokens.deleted, tokens.unpermitted]) await admin.call(KV.method.range, ALL_DATA, token);
   await stageEnded(Stage.afterAuth);
 

@@ -23,7 +23,7 @@ export interface Run {
   readonly faults: readonly string[];
 }
 
-/** Calls per caller that are not yet written. More would overflow the member's backlog of connections. */
+/** The limit on unsent calls per caller. More would overflow the member's listen backlog. */
 const UNWRITTEN_MAX = 8;
 
 export async function runMatrix(cluster: GuardedCluster, subject: Subject): Promise<Run> {
@@ -33,7 +33,7 @@ export async function runMatrix(cluster: GuardedCluster, subject: Subject): Prom
   using opened = new DisposableStack();
   const plans = callers.map((caller) => ({
     connections: opened.use(new Connections(caller, portsOf(subject.member))),
-    // A change that the caller may make would hide one that it may not.
+    // Skip the writes that this caller is allowed to make, because they would mask an unauthorized change.
     calls: all.filter((call) => !(call.expectation.changes && isPermitted(caller, call))),
   }));
   if (subject.stop !== undefined) {
@@ -57,7 +57,7 @@ export async function runMatrix(cluster: GuardedCluster, subject: Subject): Prom
   return { results, faults };
 }
 
-/** Resolves when all calls are written; their answers may come much later. */
+/** Resolves when all calls have been sent. Their responses may arrive much later. */
 export async function sendAll(
   calls: readonly Call[],
   connections: Connections,
@@ -82,7 +82,7 @@ async function guardedState(cluster: GuardedCluster, { changes = [] }: Subject):
   return state;
 }
 
-/** Groups the faults by request: one missing check shows in every transport. */
+/** Groups the violations by request, because one missing check fails on every transport. */
 export function summary(results: readonly Result[], subject: Subject): string[] {
   const faulty = results
     .map((result) => ({ ...result, faults: faultsOf(result.answer, { ...result, subject }) }))

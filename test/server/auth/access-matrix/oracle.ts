@@ -1,4 +1,4 @@
-// Judges an answer: whether this caller may get it from a member in this state.
+// Checks whether a caller is allowed to receive a given response from a member in a given state.
 import type { Answer } from "./answer.ts";
 import type { Caller } from "./callers.ts";
 import type { Call } from "./calls.ts";
@@ -13,15 +13,15 @@ export function isPermitted(caller: Caller, { expectation, transport }: Call): b
   return LEVELS.indexOf(has) >= LEVELS.indexOf(expectation.needs);
 }
 
-/** The rules that an answer breaks. */
+/** Returns the rules that a response violates. */
 export function faultsOf(
   answer: Answer,
   { caller, call, subject }: { readonly caller: Caller; readonly call: Call; readonly subject: Subject },
 ): readonly string[] {
   const { isLocal, fails, shows, isFiltered } = call.expectation;
   const isAllowed = isPermitted(caller, call);
-  // A member that hasn't applied the caller's loss of rights may still answer, but with nothing that was written after
-  // the loss.
+  // A member that has not yet applied the revocation may still serve the caller, but only data that was written before
+  // the revocation.
   const isAllowedByLag = isLocal === true && subject.lagsAt !== undefined && subject.lagsAt <= caller.permittedUntil;
   const mayRead = isAllowedByLag || (isAllowed && shows !== undefined && (!isFiltered || caller.has === "permission"));
   const faults = answer.secrets

@@ -1,6 +1,6 @@
 // Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/reference/access-control.md
 // and docs/reference/etcd-compatibility.md, and shares nothing with the product's own table. A request names no secret,
-// so an answer that repeats the request reveals none.
+// so a response that echoes the request reveals none.
 import { create, type DescMethod, type DescService, type Message, type MessageInitShape } from "@bufbuild/protobuf";
 import * as proto from "../../../../src/protocol/etcd/proto/index.ts";
 import { ALL_DATA, DELETED_USER, ELECTION, KNOWN_KEY, LEASE, LOCK, SPARE, type Targets } from "./history.ts";
@@ -14,15 +14,15 @@ export type Level = (typeof LEVELS)[number];
 
 export interface Expectation {
   readonly needs: Level;
-  /** The member may decide by its own users and roles, which may lag. */
+  /** The member may authorize the request with its local users and roles, which may be stale. */
   readonly isLocal?: true;
-  /** The secrets in the answer to root. */
+  /** The kinds of secrets that the response to root contains. */
   readonly shows?: readonly DataKind[];
-  /** Every user gets an answer, but only "permission" may see the secrets. */
+  /** Every user gets a response, but it contains the secrets only at the level "permission". */
   readonly isFiltered?: true;
-  /** It changes the cluster when it is accepted. */
+  /** The request changes the cluster if it is accepted. */
   readonly changes?: true;
-  /** It is refused for root, too. */
+  /** The request fails even for root. */
   readonly fails?: true;
   /**
    * For a stream that the member never ends: the caller reads the first message, or until the newest secret arrives.
@@ -45,7 +45,7 @@ export const RPCS: readonly DescMethod[] = Object.values(proto).flatMap((value) 
   "kind" in value && value.kind === "service" ? (value as DescService).methods : [],
 );
 
-/** In an order in which root can make them all: none takes away the target of a later one. */
+/** Returns all requests, ordered so that no request removes the target of a later one. */
 export function rpcRequests(targets: Targets): readonly RpcRequest[] {
   return [
     ...reads(),

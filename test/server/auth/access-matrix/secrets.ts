@@ -1,4 +1,4 @@
-// The marked secrets of a cluster, and a search for them in any encoding that an answer may use.
+// The marked secrets of a cluster, and a search for them in any encoding that a response may use.
 import { createHash } from "node:crypto";
 
 /**
@@ -30,7 +30,7 @@ export class Secrets {
   readonly #byEncoding = new Map<string, Secret>();
   #pattern: RegExp | undefined;
 
-  /** Returns a text that stands for `secret`, and occurs nowhere by chance. */
+  /** Registers and returns a unique marker string for `secret`. */
   mark(secret: Secret): string {
     const text = createHash("sha256").update(nameOf(secret)).digest("hex").slice(0, 32);
     this.add(secret, Buffer.from(text));

@@ -39,7 +39,10 @@ export function send(call: Call, connections: Connections, secrets: Secrets): Se
   return { answer, written: Promise.race([written.promise, answer]) };
 }
 
-/** Whether the caller can see an answer. Over a WebSocket, a call with one request begins when the socket closes. */
+/**
+ * Whether the caller can receive a response. Over a WebSocket, a single-request call starts only when the socket
+ * closes.
+ */
 export function isAnswered({ transport, method }: Call): boolean {
   return transport.protocol !== "WebSocket" || method?.methodKind === "bidi_streaming";
 }
@@ -97,7 +100,7 @@ function sendHttp1(exchange: Exchange): () => void {
   });
   request.on("error", (error) => reader.end(error));
   request.end(call.body, onWritten);
-  // The few connections to the other ports may all be waiting for answers.
+  // The few connections to the other ports may all be waiting for responses.
   if (port !== "client") onWritten();
   return () => request.destroy();
 }

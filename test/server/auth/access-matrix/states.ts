@@ -1,5 +1,5 @@
-// The states of a member. Each one brings a new cluster to the state, holds the member there, and proves from outside
-// that it is there.
+// The member states that the access matrix tests. Each function drives a member of a new cluster into one state, holds
+// it there, and verifies the state externally.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -21,13 +21,13 @@ export interface Subject {
   readonly callers?: readonly Caller[];
   /** Parts of the cluster's state that change because the member leaves this state. */
   readonly changes?: readonly (keyof ClusterState)[];
-  /** Begins to stop the member. The callers connect before it, and calls may end without an answer. */
+  /** Starts shutting the member down. The callers connect beforehand, and their calls may get no response. */
   readonly stop?: () => Promise<void>;
   /** Rejects unless the member is in the state. Called after the last call was sent. */
   readonly prove: () => Promise<void>;
   /**
-   * Lets the member leave the state. Called when all calls are sent: some are answered in the state, and those that
-   * wait are decided while the member changes. Undefined: the state lasts until all calls are answered.
+   * Lets the member leave the state. Called once all calls have been sent, so that some are handled in the state and
+   * the blocked ones during the transition. If undefined, the state lasts until all calls have completed.
    */
   readonly release?: () => Promise<void>;
 }
@@ -40,8 +40,8 @@ interface State {
 
 const SIMPLE = ["simple"] as const;
 /**
- * A JWT is verified asynchronously, with a key that outlives the cluster. That matters where users change, or where the
- * cluster does.
+ * JWTs are verified asynchronously, with a key that outlives the cluster. So they are also tested in the states where
+ * the users or the cluster change.
  */
 const BOTH = ["simple", "jwt"] as const;
 
@@ -67,7 +67,8 @@ async function leading(cluster: GuardedCluster): Promise<Subject> {
 }
 
 /**
- * It restarts after a crash. The calls begin as soon as its port is open, and it hears of no leader until all are sent.
+ * A member that restarts after a crash. Calls start as soon as its port is open, and it learns of no leader until all
+ * have been sent.
  */
 async function starting(cluster: GuardedCluster): Promise<Subject> {
   const member = cluster.members[2];
@@ -81,7 +82,7 @@ async function starting(cluster: GuardedCluster): Promise<Subject> {
   return { member, prove: () => hasNoLeader(member), release: () => catchUp(cluster, member) };
 }
 
-/** It is added to a cluster with authentication, and has received only the entries from before the first user. */
+/** A member that joins a cluster with authentication, and has received only the entries before the first user. */
 async function joining(cluster: GuardedCluster): Promise<Subject> {
   const member = cluster.members[2];
   await cluster.start({ size: 2 });
@@ -94,7 +95,7 @@ async function joining(cluster: GuardedCluster): Promise<Subject> {
   return { member, changes: ["learners"], prove, release: () => catchUp(cluster, member) };
 }
 
-/** It restarts before it has caught up, and never does. The calls that wait for it time out. */
+/** A joining member that restarts and never catches up. Calls that wait for the catch-up time out. */
 async function joiningAfterRestart(cluster: GuardedCluster): Promise<Subject> {
   const { member, prove } = await joining(cluster);
   await member.stop();
@@ -129,7 +130,7 @@ export async function learner(cluster: GuardedCluster): Promise<Subject> {
   return { member, prove };
 }
 
-/** It has the whole history, and reaches no other member. The calls that need a majority wait until they time out. */
+/** An up-to-date member that is partitioned from its peers. Calls that need a quorum time out. */
 async function cutOff(cluster: GuardedCluster): Promise<Subject> {
   const member = cluster.members[2];
   member.addFlags(QUICK);
