@@ -72,8 +72,8 @@ export interface MemberServer {
 }
 
 const INTERRUPTED_READING =
-  "the previous start crashed while it read the data files. If this happens again, the store is damaged: replace this member, and check " +
-  "the disk";
+  "the previous start crashed while reading the data files. If this happens again, the store is corrupt: " +
+  "replace this member, and check the disk";
 
 /**
  * Starts a member. Resolves when it serves clients, which may be before there is a leader. Throws ServerConfigError if
@@ -263,15 +263,15 @@ function logStart(log: Logger, { config, identity, start, files, replica }: Star
       "recovered the data from disk",
     );
   if (files.isForced && config.growsFromOne && !config.forceNewCluster)
-    log.info("this member is the only one of its cluster until the others have joined");
-  else if (files.isForced) log.warn("this member is the only one of its cluster now; add the others as new members");
+    log.info("running as a single-member cluster until the other members have joined");
+  else if (files.isForced) log.warn("this is now a single-member cluster; add the others as new members");
   else if (config.forceNewCluster && isRestart)
-    log.warn("--force-new-cluster was obeyed before and is ignored; to use it again, start once without it");
+    log.warn("--force-new-cluster was already applied and is ignored; to use it again, start once without it");
   if (recovered.tornBytes > 0)
     log.warn(
       { bytes: recovered.tornBytes },
       "removed an incomplete write from the end of the log; it was never acknowledged",
     );
-  for (const damage of recovered.damagedSnapshots) log.warn({ damage }, "snapshot damaged; using the one before it");
+  for (const damage of recovered.damagedSnapshots) log.warn({ damage }, "snapshot damaged; using the previous snapshot");
   if (isRestart) for (const warning of restartWarnings(config, identity, replica.members())) log.warn(warning);
 }

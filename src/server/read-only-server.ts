@@ -56,7 +56,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
       exited: running.exited,
       hasRoom: awaitFreeSpace([layout.wal, layout.store], systemClock, stopping.signal).then((hasRoom) => {
         if (!hasRoom) return undefined;
-        log.warn({ dataDir: config.dataDir }, "the disk has room again; starting normally");
+        log.warn({ dataDir: config.dataDir }, "the disk has free space again; starting normally");
         options.repairs.count("disk-freed");
         return "has-room";
       }),

@@ -41,21 +41,21 @@ test("a member that listens locally and advertises another address gets a warnin
   }
 });
 
-test("another loopback address is another address", () => {
+test("advertising a different loopback address than the listener's causes a warning", () => {
   const config = configOf("--initial-advertise-peer-urls http://127.0.0.2:2380");
   assertWarns(firstStartWarnings(config), /127\.0\.0\.2:2380, but listens only on http:\/\/localhost:2380;/);
 });
 
-test("after the first start, the recorded peer URLs count instead of the flags", () => {
+test("restart warnings use the stored peer URLs instead of the flags", () => {
   const identity = firstIdentity(configOf(`${ADVERTISED} ${THREE}`));
   assertWarns(restartWarnings(configOf(""), identity, []), /advertises http:\/\/10\.0\.0\.1:2380,/);
   const moved = { id: identity.memberId, name: "a", peerUrls: ["http://[::1]:2380"], clientUrls: [], isLearner: false };
   assert.deepEqual(restartWarnings(configOf(ADVERTISED), identity, [moved]), []);
 });
 
-test("a join without its flags is reported, and so is the next attempt with the same data directory", () => {
+test("joining without the join flags causes a warning, and so does a retry with the same data directory", () => {
   const attempt = configOf(`--data-dir /var/lib/k ${LISTENING}`);
-  assertWarns(firstStartWarnings(attempt), /^starting a new cluster with this member alone.* out of \/var\/lib\/k,/);
+  assertWarns(firstStartWarnings(attempt), /^starting a new single-member cluster.* out of \/var\/lib\/k,/);
   const corrected = configOf(`${ADVERTISED} ${LISTENING} ${THREE} --initial-cluster-state existing`);
   assert.deepEqual(firstStartWarnings(corrected), []);
   assertWarns(restartWarnings(corrected, firstIdentity(attempt), []), /^--initial-cluster is ignored/);

@@ -72,7 +72,7 @@ function missingJoinFlags(config: ServerConfig): readonly string[] {
   const expectsPeers = config.listenPeerUrls.some(({ url }) => !isLocalhost(url));
   if (!isAlone || !expectsPeers || !config.initialAdvertisePeerUrls.every(isLocalhost)) return [];
   return [
-    `starting a new cluster with this member alone: it listens for peers on ${urlsOf(config.listenPeerUrls)}, but --initial-cluster names no other member. ${howToJoin(config)}`,
+    `starting a new single-member cluster: this member listens for peers on ${urlsOf(config.listenPeerUrls)}, but --initial-cluster names no other member. ${howToJoin(config)}`,
   ];
 }
 
@@ -84,7 +84,7 @@ function ignoredJoinFlags(config: ServerConfig): readonly string[] {
   // With `auto`, the other members join this one.
   if (config.initialCluster.length === 1 || config.initialClusterState === "auto") return [];
   return [
-    `--initial-cluster is ignored: the data directory holds a cluster with this member alone. ${howToJoin(config)}`,
+    `--initial-cluster is ignored: the data directory holds a single-member cluster. ${howToJoin(config)}`,
   ];
 }
 

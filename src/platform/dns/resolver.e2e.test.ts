@@ -36,7 +36,7 @@ test("the hosts file takes precedence in both directions, and is read again when
   assert.deepEqual(await resolver.addressesOf("127.1"), ["127.0.0.1"]);
 });
 
-test("the search domains are tried in order, past those that lack the name or fail", async (t) => {
+test("the resolver tries search domains in order, skipping those that lack the name or fail", async (t) => {
   const zone: Zone = {
     "A m_1.b.test": "servfail",
     "A m_1.c.test": [ipv4(3), ipv4(4)],
@@ -54,7 +54,7 @@ test("the search domains are tried in order, past those that lack the name or fa
   assert.deepEqual((await resolver.namesOf("127.0.0.3")).toSorted(), ["one.test", "two.test"]);
 });
 
-test("a lookup doesn't wait behind those of a silent name, and these end with their signal", async (t) => {
+test("unanswered DNS lookups do not block other lookups, and can be aborted", async (t) => {
   const zone: Zone = { "A lost.test": "silent", "AAAA lost.test": "silent", "A good.test": [ipv4(2)] };
   const { resolver, servers } = await resolverFor(t, [zone]);
   const controllers = Array.from({ length: 20 }, () => new AbortController());
@@ -65,13 +65,13 @@ test("a lookup doesn't wait behind those of a silent name, and these end with th
   for (const outcome of await pending) assert.deepEqual(outcome, { status: "rejected", reason: "given up" });
 });
 
-test("a name is found although the first server is silent, and the second never answers for IPv6", async (t) => {
+test("a name resolves if the first name server is unresponsive and the second ignores IPv6 queries", async (t) => {
   const silent: Zone = { "A m.test": "silent", "AAAA m.test": "silent" };
   const { resolver } = await resolverFor(t, [silent, { ...silent, "A m.test": [ipv4(2)] }]);
   assert.deepEqual(await resolver.addressesOf("m.test"), ["127.0.0.2"]);
 });
 
-test("the response of a slow name server counts, also after the query was repeated", async (t) => {
+test("the resolver accepts a slow name server's response after the query was retried", async (t) => {
   const { resolver, servers } = await resolverFor(t, [{ "A m.test": [ipv4(2)] }]);
   const firstResponses = new Map<string, () => void>();
   for (const server of servers) {
@@ -83,7 +83,7 @@ test("the response of a slow name server counts, also after the query was repeat
   assert.deepEqual(await resolver.addressesOf("m.test"), ["127.0.0.2"]);
 });
 
-test("addresses of IPv4 are awaited longer than those of IPv6, which may have no route", async (t) => {
+test("the resolver waits longer for IPv4 addresses than for IPv6 addresses, which may be unroutable", async (t) => {
   const zone: Zone = { "A m.test": [ipv4(2)], "AAAA m.test": [IPV6_LOOPBACK], "A other.test": [ipv4(3)] };
   const { resolver, servers } = await resolverFor(t, [zone]);
   const held: (() => void)[] = [];
@@ -96,6 +96,6 @@ test("addresses of IPv4 are awaited longer than those of IPv6, which may have no
   assert.deepEqual(await lookup, ["127.0.0.2", "::1"]);
 });
 
-test("on a system without these files, the C library resolves", async () => {
+test("the resolver uses the C library on a system without resolver configuration files", async () => {
   assert.equal((await new HostResolver({ directory: undefined }).addressesOf("localhost"))[0], "127.0.0.1");
 });

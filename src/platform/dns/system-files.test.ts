@@ -16,7 +16,7 @@ test("short names are completed as resolv.conf(5) describes", () => {
   assert.equal(names("m", "search a.test\noptions ndots:5", { environment }), "m m.b.test");
 });
 
-test("the C library is a source only if nsswitch.conf names one that needs it", () => {
+test("the resolver uses the C library only if nsswitch.conf lists a source that requires it", () => {
   assert.deepEqual(parseSources(""), ["files", "dns"]);
   assert.deepEqual(parseSources("passwd: ldap\nhosts:dns [!UNAVAIL=return] files # nis"), ["dns", "files"]);
   assert.deepEqual(parseSources("hosts: files mdns4_minimal [NOTFOUND=return] dns"), ["files", "dns", "libc"]);

@@ -49,7 +49,7 @@ function warn(file: string, error: unknown): void {
   if (hasWarned || (isSystemError(error) && error.code === "ENOENT")) return;
   hasWarned = true;
   process.emitWarning(
-    `cannot give ${file} to the owner of its directory: ${messageOf(error)}; run as that user, or chown the files afterwards`,
+    `cannot chown ${file} to the owner of its directory: ${messageOf(error)}; run as that user, or chown the files afterwards`,
     "KeelsonWarning",
   );
 }

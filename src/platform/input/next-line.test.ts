@@ -6,11 +6,11 @@ import { nextLine } from "./next-line.ts";
 
 const ENCODERS: Readonly<Record<string, (text: string) => Buffer>> = {
   "UTF-8": (text) => Buffer.from(text),
-  "UTF-8 with a mark": (text) => Buffer.from(`\uFEFF${text}`),
+  "UTF-8 with a BOM": (text) => Buffer.from(`\uFEFF${text}`),
   "UTF-16LE": (text) => Buffer.from(text, "utf16le"),
-  "UTF-16LE with a mark": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
+  "UTF-16LE with a BOM": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
   "UTF-16BE": (text) => Buffer.from(text, "utf16le").swap16(),
-  "UTF-16BE with a mark": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
+  "UTF-16BE with a BOM": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
 };
 
 /**
@@ -22,7 +22,7 @@ const LINES = ["pw \u0A41\u4E00\u0A41 ", "пароль🔑"];
 const streamOf = (...pieces: Buffer[]): Readable => Readable.from(pieces, { objectMode: false });
 
 for (const [name, encode] of Object.entries(ENCODERS)) {
-  test(`lines in ${name} are read one by one, with any line end and in any pieces`, async () => {
+  test(`nextLine reads ${name} with any line ending and any chunk size`, async () => {
     for (const text of [LINES.join("\n"), `${LINES.join("\n")}\n`, `${LINES.join("\r\n")}\r\n`]) {
       const bytes = encode(text);
       for (const stream of [streamOf(bytes), streamOf(...[...bytes].map((byte) => Buffer.of(byte)))])
@@ -34,7 +34,7 @@ for (const [name, encode] of Object.entries(ENCODERS)) {
   });
 }
 
-test("a line is returned while the stream is open, and the bytes after it are left as they are", async () => {
+test("nextLine returns before the stream ends, and leaves the remaining bytes unchanged", async () => {
   const stream = new PassThrough();
   stream.write(Buffer.from("pw\r\n\xff\r\n", "latin1"));
   assert.equal(await nextLine(stream), "pw");
@@ -42,12 +42,12 @@ test("a line is returned while the stream is open, and the bytes after it are le
   assert.deepEqual(await buffer(stream), Buffer.from("\xff\r\n\0", "latin1"));
 });
 
-test("an empty line is a line, and an empty stream has none", async () => {
+test("nextLine returns an empty string for an empty line, and undefined for an empty stream", async () => {
   assert.equal(await nextLine(streamOf(Buffer.from("\n"))), "");
   assert.equal(await nextLine(streamOf()), undefined);
 });
 
-test("a line in another encoding is refused, not shortened or changed", async () => {
+test("nextLine rejects a line in an unsupported encoding", async () => {
   for (const text of ["caf\xe9", "\xe9t\xe9\n"])
     await assert.rejects(nextLine(streamOf(Buffer.from(text, "latin1"))), { name: "InputError", message: /as UTF-8/ });
 });

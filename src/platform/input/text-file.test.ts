@@ -39,7 +39,7 @@ async function* inPiecesOf(bytes: Buffer, length: number): AsyncGenerator<Buffer
 }
 
 for (const [name, plain] of Object.entries(VARIANTS)) {
-  test(`${name}, also gzipped, is the same text, from a file and from a pipe`, async () => {
+  test(`${name} is decoded from a file and from a pipe, with and without gzip`, async () => {
     for (const bytes of [plain, gzipSync(plain)]) {
       const file = path.join(directory, "text");
       writeFileSync(file, bytes);
@@ -49,7 +49,7 @@ for (const [name, plain] of Object.entries(VARIANTS)) {
   });
 }
 
-test("an empty text has no lines, one without a last line end loses nothing", async () => {
+test("textLines yields no lines for empty input, and keeps an unterminated last line", async () => {
   const file = path.join(directory, "empty");
   writeFileSync(file, "");
   assert.equal(readTextFile(file), "");
@@ -58,7 +58,7 @@ test("an empty text has no lines, one without a last line end loses nothing", as
   assert.deepEqual(await linesOf(inPiecesOf(Buffer.from("a\nb"), 1)), ["a", "b"]);
 });
 
-test("what is no text is refused in one line that says why", async () => {
+test("readTextFile rejects unreadable or undecodable input with a one-line reason", async () => {
   const latin1 = path.join(directory, "latin1");
   const cut = path.join(directory, "cut.gz");
   writeFileSync(latin1, Buffer.from("caf\u00e9 au lait", "latin1"));

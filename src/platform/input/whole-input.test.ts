@@ -8,7 +8,7 @@ import { readBytes, readCredentialFile, readTextFile, SETTINGS_BYTES_MAX } from 
 
 const file = path.join(temporaryDirectory(), "input");
 
-test("the limit is exact, and applies to devices and to what gzip unpacks", () => {
+test("the input size limit is exact, and applies to devices and to decompressed gzip data", () => {
   const text = "x".repeat(100);
   for (const content of [text, gzipSync(text)]) {
     writeFileSync(file, content);
@@ -18,7 +18,7 @@ test("the limit is exact, and applies to devices and to what gzip unpacks", () =
   assert.throws(() => readBytes("/dev/zero", { bytesMax: 200_000 }), /larger than 200000 bytes/);
 });
 
-test("the refusal of a credential names its file", async () => {
+test("the error for an oversized credential file includes the file name", async () => {
   writeFileSync(file, "");
   truncateSync(file, SETTINGS_BYTES_MAX + 1);
   await assert.rejects(readCredentialFile(file), /input: larger than/);

@@ -9,7 +9,7 @@ export const PACKAGE_ROOT = packageRootOf(import.meta.dirname);
 export function packageVersion(): string {
   const parsed: unknown = JSON.parse(readFileSync(path.join(PACKAGE_ROOT, "package.json"), "utf8"));
   if (typeof parsed === "object" && parsed !== null && "version" in parsed) return String(parsed.version);
-  throw new Error("package.json names no version");
+  throw new Error("package.json has no version field");
 }
 
 function packageRootOf(directory: string): string {

@@ -92,7 +92,7 @@ function validity({ certificate: { x509 }, nowMs }: Link): string | undefined {
 
 function purpose({ certificate, role, depth }: Link): string | undefined {
   if (isUsableAs(certificate, role)) return undefined;
-  return `is not one for ${role}s${depth === 0 ? "" : `; reissue it with the extended key usage ${role}Auth`}`;
+  return `is not valid for ${role} authentication${depth === 0 ? "" : `; reissue it with the extended key usage ${role}Auth`}`;
 }
 
 function permissionToSign({ certificate, depth, issuer }: Link): string | undefined {
@@ -136,9 +136,9 @@ function wellFormedNames({ certificate: { subject, alternativeNames } }: Link): 
 
 function knownExtensions({ certificate }: Link): string | undefined {
   const { extensions } = certificate;
-  if (new Set(extensions.map(({ oid }) => oid)).size < extensions.length) return "has an extension twice; reissue it";
+  if (new Set(extensions.map(({ oid }) => oid)).size < extensions.length) return "has a duplicate extension; reissue it";
   const unknown = extensions.find((extension) => extension.isCritical && !isUnderstood(extension, certificate));
-  return unknown && `has the unsupported critical extension ${unknown.oid}; reissue it without`;
+  return unknown && `has the unsupported critical extension ${unknown.oid}; reissue it without that extension`;
 }
 
 function isUnderstood({ oid }: Extension, certificate: Certificate): boolean {
@@ -170,7 +170,7 @@ function explicitPolicy({ certificate, issuer, chain }: Link): string | undefine
   const isShared = (policy: string): boolean =>
     policy !== ANY_POLICY && signed.every((one) => policiesOf(one).includes(policy));
   if (!isMapped && policiesOf(certificate).some(isShared)) return undefined;
-  return "requires a certificate policy; reissue the certificates of the chain with a common one";
+  return "requires a certificate policy; reissue the certificates of the chain with a common policy";
 }
 
 function policiesOf(certificate: Certificate): readonly string[] {

@@ -27,7 +27,7 @@ export function elementsOf(bytes: Buffer): readonly Element[] {
     const lengthBytes = first < 128 ? 0 : first - 128;
     const start = at + 2 + lengthBytes;
     const length = lengthBytes === 0 ? first : Number.parseInt(bytes.toString("hex", at + 2, start), 16);
-    if (!(start + length <= bytes.length)) throw new CertificateError("a DER value is cut off");
+    if (!(start + length <= bytes.length)) throw new CertificateError("a DER value is truncated");
     elements.push({ tag, content: bytes.subarray(start, start + length) });
     at = start + length;
   }
@@ -36,7 +36,7 @@ export function elementsOf(bytes: Buffer): readonly Element[] {
 
 /** Throws CertificateError if the element is missing, or has the wrong type. */
 export function contentOf(element: Element | undefined, tag: number): Buffer {
-  if (element?.tag !== tag) throw new CertificateError("a DER value is missing, or has another type");
+  if (element?.tag !== tag) throw new CertificateError("a DER value is missing or has the wrong type");
   return element.content;
 }
 

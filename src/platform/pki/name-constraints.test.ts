@@ -10,7 +10,7 @@ const dns = (domain: string): Element => ({ tag: NAME_TAG.dns, content: Buffer.f
 const uri = (domain: string): Element => ({ tag: NAME_TAG.uri, content: Buffer.from(domain) });
 const TEN = { tag: NAME_TAG.ip, content: Buffer.from([10, 0, 0, 0, 255, 0, 0, 0]) };
 
-test("a name is judged by the constraints of its type", () => {
+test("a certificate name is checked only against name constraints of the same type", () => {
   for (const [name, constraint, ifPermitted, ifExcluded] of [
     ["a.test", dns("a.test"), true, false],
     ["db.A.test", dns("a.TEST"), true, false],

@@ -32,12 +32,12 @@ for (const [name, matching, others] of [
   });
 }
 
-test("a common name is no host name", () => {
+test("host name verification ignores the common name", () => {
   assert.equal(matchesHost(certificateFor(), "localhost"), false);
   assert.match(wrongHost(certificateFor(), "localhost"), /a common name doesn't count/);
 });
 
-test("a name with a comma or a line feed is one name, and is escaped in messages", () => {
+test("a certificate name with a comma or line feed is not split, and is escaped in messages", () => {
   const certificate = certificateFor("http://a/, DNS:root", "b\n\u001b[2J");
   assert.deepEqual(textNamesIn(certificate, "uri"), ["http://a/, DNS:root"]);
   assert.equal(wrongHost(certificate, "c"), "is for b\\n\\u001b[2J, not for c");

@@ -9,7 +9,7 @@ import { revocationListsIn } from "./revocation-list.ts";
 const [one, two] = [issueCa("one"), issueCa("two")];
 
 for (const { name, join } of PEM_STYLES) {
-  test(`every block is read: ${name}`, () => {
+  test(`the PEM reader finds every block: ${name}`, () => {
     const file = join([one.cert, one.key, two.cert]);
     assert.deepEqual(
       certificatesIn(file).map(({ raw }) => raw),
@@ -24,7 +24,7 @@ for (const { name, join } of PEM_STYLES) {
   });
 }
 
-test("a bundle that is cut off, or lacks a part, never loses a certificate silently", () => {
+test("the PEM reader never silently drops a certificate from a truncated or corrupt bundle", () => {
   const bundle = one.cert + two.cert;
   const boundary = "-----BEGIN CERTIFICATE-----".length;
   for (let length = one.cert.length + boundary; length < bundle.length - 1; length++)
@@ -38,7 +38,7 @@ test("a bundle that is cut off, or lacks a part, never loses a certificate silen
   assert.deepEqual([rest.map(({ raw }) => raw), skipped], [[two.der], ["has an incomplete PEM block at line 1"]]);
 });
 
-test("a key is read in each of its formats, and an encrypted one is called encrypted", () => {
+test("privateKeyIn reads PKCS #8, PKCS #1 and SEC 1 keys, and reports encrypted keys", () => {
   const [ec, rsa] = [newKey(), newKey("rsa-1024")];
   for (const [key, type] of [
     [ec, "sec1"],
@@ -52,10 +52,10 @@ test("a key is read in each of its formats, and an encrypted one is called encry
     assert.throws(() => privateKeyIn(encrypted), /is encrypted; decrypt it first/, type);
   }
   assert.throws(() => privateKeyIn(one.cert), /has no private key in PEM format/);
-  assert.throws(() => privateKeyIn(pem("OPENSSH PRIVATE KEY", one.der)), /in another format than PKCS #8/);
+  assert.throws(() => privateKeyIn(pem("OPENSSH PRIVATE KEY", one.der)), /in a format other than PKCS #8/);
 });
 
-test("a public key is read by itself, from a certificate, or from a private key", () => {
+test("publicKeyIn reads a public key block, a certificate or a private key", () => {
   const { cert, key, privateKey } = issueCa("rsa", { key: newKey("rsa-1024") });
   const expected = createPublicKey(privateKey);
   const exported = (["spki", "pkcs1"] as const).map((type) => expected.export({ type, format: "pem" }).toString());

@@ -91,7 +91,7 @@ export function privateKeyIn(source: PemText): KeyObject {
       // As in Go, the label doesn't decide the format.
     }
   }
-  return fail("has a damaged private key, or one in another format than PKCS #8, PKCS #1 or SEC 1");
+  return fail("has a damaged private key, or one in a format other than PKCS #8, PKCS #1 or SEC 1");
 }
 
 /**

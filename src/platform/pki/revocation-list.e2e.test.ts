@@ -8,7 +8,7 @@ import { revocationListsIn, serialOf } from "./revocation-list.ts";
 const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>
   new Set(revocationListsIn(file).flatMap(({ serialNumbers }) => [...serialNumbers]));
 
-test("a list is read in PEM and in DER, and several in one file", () => {
+test("revocation lists are read from PEM and DER, including several lists in one file", () => {
   const [authority, other] = [new TestAuthority(), new TestAuthority()];
   const [alice, bob, carol] = [authority.issue("alice"), authority.issue("bob"), other.issue("carol")];
   const serials = [alice, bob, carol].map(({ cert }) => serialOf(new X509Certificate(cert).serialNumber));
@@ -20,7 +20,7 @@ test("a list is read in PEM and in DER, and several in one file", () => {
   assert.equal(revokedSerials(readFileSync(authority.revoke())).size, 0, "nothing is revoked");
 });
 
-test("serial numbers may be long or negative", () => {
+test("revocation lists support long and negative serial numbers", () => {
   const authority = new TestAuthority();
   const serials = ["-5", "-128", "127", "128", `0x${"f".repeat(38)}`];
   const issued = serials.map((serial, at) => authority.issue(`m${at}`, { serial }));
@@ -29,12 +29,12 @@ test("serial numbers may be long or negative", () => {
   assert.deepEqual(revokedSerials(readFileSync(authority.revoke(...issued))), new Set(expected));
 });
 
-test("what is damaged, or something else, is an error and no empty list", () => {
+test("a malformed revocation list is an error, not an empty list", () => {
   const authority = new TestAuthority();
   const { cert } = authority.issue("alice");
   const pem = readFileSync(authority.revoke({ ...authority.issue("bob") })).toString();
   const der = Buffer.from(pem.replaceAll(/-----.*-----/g, ""), "base64");
   for (const bytes of [Buffer.alloc(0), Buffer.from("text"), cert, Buffer.from([0x30, 0x80, 0, 0])])
-    assert.throws(() => revokedSerials(bytes), /is no revocation list/);
+    assert.throws(() => revokedSerials(bytes), /is not a valid revocation list/);
   for (let length = 0; length < der.length; length++) assert.throws(() => revokedSerials(der.subarray(0, length)));
 });

@@ -28,7 +28,7 @@ export function revocationListsIn(file: Buffer): readonly RevocationList[] {
   try {
     return (blocks.length > 0 ? blocks.map(({ der }) => der) : [file]).flatMap(parseLists);
   } catch (error) {
-    throw new CertificateError("is no revocation list, or damaged", { cause: error });
+    throw new CertificateError("is not a valid revocation list", { cause: error });
   }
 }
 

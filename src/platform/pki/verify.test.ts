@@ -37,7 +37,7 @@ function verdictWith(flaw: Flaw): string {
   return verdictOf([issueLeaf("leaf", flaw.leaf ?? {}, issuing), issuing], [root]);
 }
 
-test("a sound chain is trusted", () => assert.equal(verdictWith({}), "trusted"));
+test("a valid certificate chain is trusted", () => assert.equal(verdictWith({}), "trusted"));
 
 for (const [flaw, problem] of [
   [{ leaf: { validity: [-2, -1] } }, /^has expired/],
@@ -49,8 +49,8 @@ for (const [flaw, problem] of [
   [{ root: { isCa: undefined } }, /"root", which may not sign certificates/],
   [{ issuing: { keyUsage: ["digitalSignature"] } }, /"issuing", which lacks the key usage keyCertSign/],
   [{ root: { pathLength: 0 } }, /"root", which allows 0 CAs below it, not 1/],
-  [{ leaf: { extendedKeyUsage: ["serverAuth"] } }, /^is not one for clients/],
-  [{ root: { extendedKeyUsage: ["serverAuth"] } }, /"root", which is not one for clients/],
+  [{ leaf: { extendedKeyUsage: ["serverAuth"] } }, /^is not valid for client authentication/],
+  [{ root: { extendedKeyUsage: ["serverAuth"] } }, /"root", which is not valid for client authentication/],
   [
     { leaf: { keyUsage: ["keyEncipherment"] } },
     /^has neither the key usage digitalSignature nor .* clientAuth; reissue/,
@@ -69,10 +69,10 @@ for (const [flaw, problem] of [
   [{ root: { permitted: ["localhost"] } }, /"root", which has name constraints that OpenSSL could not confirm/],
   [{ root: { permitted: ["example.test"] } }, /"root", which has name constraints that rule out one of/],
 ] satisfies readonly (readonly [Flaw, RegExp])[]) {
-  test(`a chain is refused: ${problem.source}`, () => assert.match(verdictWith(flaw), problem));
+  test(`a certificate chain is rejected: ${problem.source}`, () => assert.match(verdictWith(flaw), problem));
 }
 
-test("every public root can be read, and vouches for itself while it is valid", () => {
+test("every public root CA can be parsed, and verifies against itself within its validity period", () => {
   for (const root of certificatesIn(rootCertificates.join("\n")).map(parseCertificate)) {
     const use = { role: "server", nowMs: root.x509.validFromDate.getTime() } as const;
     assert.equal(
@@ -83,7 +83,7 @@ test("every public root can be read, and vouches for itself while it is valid", 
   }
 });
 
-test("OpenSSL's consent to another chain doesn't lift name constraints", () => {
+test("name constraints are enforced even if OpenSSL accepted a different chain", () => {
   const [root, key] = [issueCa("root"), newKey()];
   const constrained = issueCa("issuing", { key, permitted: ["example.test"] }, root);
   const weak = issueCa("issuing", { key, hash: "sha224" }, root);
@@ -92,17 +92,17 @@ test("OpenSSL's consent to another chain doesn't lift name constraints", () => {
   assert.equal(verify({ certificates, opensslError: undefined }, [parsed(root)], use).type, "invalid");
 });
 
-test("a CA with the name of a trusted one vouches for no one", () => {
+test("an untrusted CA with the same name as a trusted CA is rejected", () => {
   const [ca, impostor] = [issueCa("ca"), issueCa("ca")];
-  assert.match(verdictOf([issueLeaf("leaf", {}, impostor), impostor], [ca]), /leads to no trusted CA/);
-  assert.match(verdictOf([impostor], [ca]), /leads to no trusted CA/);
+  assert.match(verdictOf([issueLeaf("leaf", {}, impostor), impostor], [ca]), /does not chain to a trusted CA/);
+  assert.match(verdictOf([impostor], [ca]), /does not chain to a trusted CA/);
 });
 
-test("CAs that have all signed each other cost a bounded number of signature checks", (t) => {
+test("verifying a chain of cross-signed CAs takes a bounded number of signature checks", (t) => {
   const cas = Array.from({ length: 12 }, () => issueCa("ca"));
   const crossed = cas.flatMap(({ privateKey: key }) => cas.map((issuer) => issueCa("ca", { key }, issuer)));
   const checks = t.mock.method(X509Certificate.prototype, "verify");
-  assert.match(verdictOf([issueLeaf("leaf", {}, cas[0]), ...crossed], [issueCa("root")]), /leads to no trusted CA/);
+  assert.match(verdictOf([issueLeaf("leaf", {}, cas[0]), ...crossed], [issueCa("root")]), /does not chain to a trusted CA/);
   assert.equal(checks.mock.callCount(), 24);
 });
 

@@ -95,5 +95,5 @@ function isSameEntity(one: Certificate, other: Certificate): boolean {
 }
 
 function unknownCa({ x509 }: Certificate): string {
-  return `comes from ${quotedName(x509.issuer)}, which leads to no trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`;
+  return `was issued by ${quotedName(x509.issuer)}, which does not chain to a trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`;
 }

@@ -20,10 +20,10 @@ function showPrintShow(status: StatusLines): void {
   status.show(["third"]);
 }
 
-test("a terminal gets truncated lines, which are erased before other output and at the end", () => {
+test("on a terminal, status lines are truncated, and erased before other output and on close", () => {
   assert.equal(written(5, showPrintShow), `${ERASE}firs\nseco${ERASE}${ERASE_ABOVE}permanent\n${ERASE}thir${ERASE}`);
 });
 
-test("a file gets whole lines and no control characters", () => {
+test("in a file, status lines are written in full without control characters", () => {
   assert.equal(written(undefined, showPrintShow), "first\nsecond\npermanent\nthird\n");
 });

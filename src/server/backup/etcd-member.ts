@@ -34,7 +34,7 @@ interface OpenOptions {
 }
 
 export const IN_USE_BY_ETCD = "etcd is running with it; stop etcd with SIGTERM";
-export const GIVE_WAL_DIR = "give the --wal-dir that etcd used";
+export const GIVE_WAL_DIR = "specify the --wal-dir that etcd used";
 
 /** Returns the directories that etcd uses for the same --data-dir and --wal-dir. */
 export function etcdDirectoriesOf({ member, wal }: { readonly member: string; readonly wal: string }): EtcdDirectories {
@@ -105,7 +105,7 @@ export class EtcdMember implements Disposable {
   /** Throws if etcd was started since the files were opened. */
   requireUnchanged(): void {
     if (this.#reading(() => isEtcdRunning(this.#wal) || versionOf(this.backup.file) !== this.#version))
-      throw this.#refuse("etcd was started while its store was copied; stop etcd with SIGTERM, and try again");
+      throw this.#refuse("etcd was started while its store was being copied; stop etcd with SIGTERM, and try again");
   }
 
   revision(): number {
@@ -136,7 +136,7 @@ export class EtcdMember implements Disposable {
       if (isSystemError(error) || error instanceof StorageError) throw this.#refuse(error.message);
       if (error instanceof BoltError) throw this.#refuse(`${etcdStoreIn(this.#snap)}: ${error.message}`);
       const isUndecodable = [AssertionError, RangeError, SyntaxError, z.ZodError].some((type) => error instanceof type);
-      throw isUndecodable ? this.#refuse("a record of its log or its store is damaged") : error;
+      throw isUndecodable ? this.#refuse("a record in its WAL or store is corrupt") : error;
     }
   }
 }

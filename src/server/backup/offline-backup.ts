@@ -110,6 +110,6 @@ function backupOf(
 function newestStore(engines: EngineDirectory): Store {
   const stores = engines.list().map((name) => new Store(engines.open(name)));
   const [store] = stores.sort((a, b) => b.appliedIndex - a.appliedIndex);
-  if (store === undefined) throw new ServerConfigError("there is no store");
+  if (store === undefined) throw new ServerConfigError("the data directory contains no store");
   return store;
 }

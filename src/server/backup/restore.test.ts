@@ -39,7 +39,7 @@ function restore(directory: string, name: keyof typeof PEERS, backup: Buffer, op
   return restoreSnapshot(file, member, options);
 }
 
-test("members are of one cluster if they were restored from the same backup with the same revision", async () => {
+test("restored members share a cluster ID only if they use the same backup and revision bump", async () => {
   const directory = temporaryDirectory();
   const [one, other] = [withHash(pagesWith("a")), withHash(pagesWith("a", "b"))];
   const clusterOf = async (restored: Promise<Restored>): Promise<bigint> => (await restored).identity.clusterId;
@@ -49,7 +49,7 @@ test("members are of one cluster if they were restored from the same backup with
   assert.notEqual(await clusterOf(restore(directory, "b", one, { bumpRevision: 10 })), first);
 });
 
-test("a member's directory is refused as such", async () => {
+test("restore rejects a data directory that already contains a member", async () => {
   const directory = temporaryDirectory();
   await restore(directory, "a", withHash(pagesWith("a")));
   const again = restoreSnapshot(path.join(directory, "backup.db"), config(directory, "a"));
@@ -68,7 +68,7 @@ test("a bumped revision is compacted, so that no watcher of the old cluster miss
   await engines.close();
 });
 
-test("a file without a checksum is accepted with --skip-hash-check, which the refusal names", async () => {
+test("restoring a file without a checksum requires --skip-hash-check, as the error explains", async () => {
   const directory = temporaryDirectory();
   const pages = pagesWith("a", "b");
   await assert.rejects(restore(directory, "a", pages), /it has no checksum; add --skip-hash-check if/);
@@ -78,7 +78,7 @@ test("a file without a checksum is accepted with --skip-hash-check, which the re
   await assert.rejects(restore(directory, "a", cut), /its checksum is wrong/);
 });
 
-test("revisions that leave no room below 2^53 are refused, also after a bump", async () => {
+test("restore rejects a revision too close to 2^53, including after --bump-revision", async () => {
   const directory = temporaryDirectory();
   const backupAt = (revision: number): Buffer => {
     const store = new Store(new MemoryEngine());

@@ -53,7 +53,7 @@ async function handshake({ server, client, ca, servername = "localhost" }: Hands
   return outcome;
 }
 
-test("a member and a client of one authority accept each other, and the member sees the client's user", async () => {
+test("member and client certificates from one CA complete a mutual TLS handshake that identifies the user", async () => {
   assert.equal(await handshake({ server: member, client, ca: authority.cert }), "alice");
   assert.equal(
     await handshake({ server: member, client: member, ca: authority.cert }),
@@ -62,23 +62,23 @@ test("a member and a client of one authority accept each other, and the member s
   );
 });
 
-test("a certificate holds for its own hosts only, and that of a client for no server", async () => {
+test("a certificate is valid only for its hosts, and a client certificate is invalid for a server", async () => {
   const elsewhere = { server: member, client, ca: authority.cert, servername: "db.example.com" };
   assert.equal(await handshake(elsewhere), "client: ERR_TLS_CERT_ALTNAME_INVALID");
   assert.equal(await handshake({ server: client, client, ca: authority.cert }), "client: INVALID_PURPOSE");
 });
 
-test("what another authority signed is rejected", async () => {
+test("a certificate from another CA is rejected", async () => {
   const stranger = await issueCertificate(await createAuthority(), { name: "alice" });
   assert.match(await handshake({ server: member, client: stranger, ca: authority.cert }), /^server: /);
 });
 
-test("a self-signed certificate is its own authority", async () => {
+test("a self-signed certificate can serve as its own CA", async () => {
   const own = await selfSigned({ name: "m1", hosts: ["localhost"] });
   assert.equal(await handshake({ server: own, client: own, ca: own.cert }), "m1");
 });
 
-test("hosts come from URLs: names, IPv4 and IPv6 addresses, each once", async () => {
+test("hostsOf extracts unique host names, IPv4 and IPv6 addresses from URLs", async () => {
   assert.deepEqual(hostsOf(["unix://127.0.0.1:2100300003", "https://db.1:2379"]), []);
   const hosts = hostsOf(["https://db-1:2379", "http://10.0.0.1:2380", "https://[::1]:2379", "https://db-1:2380"]);
   assert.deepEqual(hosts, ["db-1", "10.0.0.1", "::1"]);
@@ -100,12 +100,12 @@ test("a renewed certificate keeps its key, its names and its duration", async ()
   assert.equal(days(now), days(before));
 });
 
-test("what an authority signed remains valid when the authority is renewed", async () => {
+test("issued certificates remain valid after their CA is renewed", async () => {
   const renewed = await renewCertificate(authority, { days: 7300 });
   assert.equal(await handshake({ server: member, client, ca: renewed.cert }), "alice");
 });
 
-test("an authority that another program created signs, with an RSA key and an identifier of its own", async () => {
+test("an external CA with an RSA key and a custom key identifier can issue certificates", async () => {
   const x509 = await loadX509();
   const { privateKey, publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const algorithm = { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" };
@@ -125,12 +125,12 @@ test("an authority that another program created signs, with an RSA key and an id
   assert.equal(await handshake({ server: issued, client: issued, ca: corporate.cert }), "m3");
 });
 
-test("nothing outlives its authority, and an expired one signs nothing", async () => {
+test("a certificate never outlives its CA, and an expired CA cannot issue certificates", async () => {
   const brief = await createAuthority({ days: 2 });
   const issued = await issueCertificate(brief, { name: "alice", days: 100 });
   assert.equal(new X509Certificate(issued.cert).validTo, new X509Certificate(brief.cert).validTo);
   const expired = await createAuthority({ days: 0 });
-  await assert.rejects(issueCertificate(expired, { name: "alice" }), /the authority expired on \d{4}-\d\d-\d\d/);
+  await assert.rejects(issueCertificate(expired, { name: "alice" }), /the CA expired on \d{4}-\d\d-\d\d/);
 });
 
 const REFUSED: readonly (readonly [name: string, create: () => Promise<unknown>, message: RegExp])[] = [
@@ -138,37 +138,37 @@ const REFUSED: readonly (readonly [name: string, create: () => Promise<unknown>,
   ["a URL as host", () => selfSigned({ name: "a", hosts: ["https://a"] }), /is not a host name/],
   ["an empty name", () => selfSigned({ name: "" }), /has 0 characters; allowed: 1 to 64/],
   [
-    "a member as authority",
+    "a member certificate as the CA",
     () => issueCertificate(member, { name: "a" }),
-    /the authority's certificate may not sign others/,
+    /the CA's certificate is not allowed to sign certificates/,
   ],
   [
     "the key of another certificate",
     () => issueCertificate({ ...authority, key: client.key }, { name: "a" }),
-    /the authority's key belongs to another certificate/,
+    /the CA's key belongs to another certificate/,
   ],
   [
     "no certificate",
     () => issueCertificate({ ...authority, cert: "" }, { name: "a" }),
-    /the authority's certificate file has no certificate in PEM format/,
+    /the CA's certificate file has no certificate in PEM format/,
   ],
-  ["renewal without the authority", () => renewCertificate(member), /its authority must sign it again/],
+  ["renewal without the CA", () => renewCertificate(member), /renewing it requires the CA that issued it/],
 ];
 
 for (const [name, create, message] of REFUSED) {
-  test(`refused: ${name}`, async () => {
+  test(`certificate creation rejects invalid input: ${name}`, async () => {
     await assert.rejects(create(), { name: "CertificateError", message });
   });
 }
 
-test("only the owner can read a key, and no file is overwritten but by a renewed certificate", () => {
+test("writeCredentials makes the key readable only by its owner, and never overwrites a file", () => {
   const certFile = path.join(directory, "certs", "m1.crt");
   const files = { certFile, keyFile: path.join(directory, "certs", "m1.key") };
   writeCredentials(member, files);
   if (process.platform !== "win32") assert.equal(statSync(files.keyFile).mode & 0o777, 0o600);
-  assert.throws(() => writeCredentials(client, files), { message: `${files.keyFile} exists already` });
+  assert.throws(() => writeCredentials(client, files), { message: `${files.keyFile} already exists` });
   const otherKey = { certFile, keyFile: path.join(directory, "certs", "other.key") };
-  assert.throws(() => writeCredentials(client, otherKey), { message: `${certFile} exists already` });
+  assert.throws(() => writeCredentials(client, otherKey), { message: `${certFile} already exists` });
   assert.deepEqual(readdirSync(path.dirname(certFile)).sort(), ["m1.crt", "m1.key"]);
   assert.equal(readFileSync(certFile, "utf8"), member.cert);
   replaceFile(certFile, client.cert);

@@ -36,7 +36,7 @@ function writeNew(file: string, text: string, mode: number): void {
     writeFileSync(file, text, { flag: "wx", mode, flush: true });
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "EEXIST") {
-      throw new CertificateError(`${file} exists already`, { cause: error });
+      throw new CertificateError(`${file} already exists`, { cause: error });
     }
     throw error;
   }

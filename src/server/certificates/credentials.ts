@@ -20,7 +20,7 @@ export function newPrivateKey(): KeyObject {
  */
 export function parseCredentials(
   { cert, key }: CertifiedKey,
-  owner: "authority's " | "" = "",
+  owner: "CA's " | "" = "",
 ): { readonly certificate: X509Certificate; readonly privateKey: KeyObject } {
   const certificate = parsed(`the ${owner}certificate file`, () => certificatesIn(cert)[0]);
   const privateKey = parsed(`the ${owner}key file`, () => privateKeyIn(key));

@@ -75,7 +75,7 @@ export async function renewCertificate(
   const { certificate, privateKey } = parseCredentials(old);
   const { subjectName: subject, extensions, notBefore, notAfter } = new x509.X509Certificate(certificate.raw);
   const isOwnIssuer = isSelfSigned(parseCertificate(certificate));
-  if (!isOwnIssuer && authority === undefined) throw new CertificateError("its authority must sign it again");
+  if (!isOwnIssuer && authority === undefined) throw new CertificateError("renewing it requires the CA that issued it");
   const template = {
     subject,
     privateKey,
@@ -114,12 +114,12 @@ function claimsOf(x509: X509, { name, hosts = [], days = CERTIFICATE_DAYS }: Cer
 
 /** Throws CertificateError if `authority` can't sign. */
 export function issuerOf(x509: X509, authority: CertifiedKey): Issuer {
-  const { certificate, privateKey } = parseCredentials(authority, "authority's ");
-  if (!certificate.ca) throw new CertificateError("the authority's certificate may not sign others");
+  const { certificate, privateKey } = parseCredentials(authority, "CA's ");
+  if (!certificate.ca) throw new CertificateError("the CA's certificate is not allowed to sign certificates");
   const parsed = new x509.X509Certificate(certificate.raw);
   if (parsed.notAfter.getTime() <= Date.now()) {
     throw new CertificateError(
-      `the authority expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`,
+      `the CA expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`,
     );
   }
   const keyId = parsed.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;

@@ -43,7 +43,7 @@ export function serialNumbersOf(certFile: string, authority: CertifiedKey): read
   const text = readPemFile(certFile);
   const [current] = certificateFacts(text);
   if (current === undefined || !isIssuedBy(text, authority))
-    throw new CertificateError("another authority signed it; name the directory of that one with --dir");
+    throw new CertificateError("it was signed by a different CA; specify that CA's directory with --dir");
   const replaced = replacedFile(certFile);
   return [current, ...(existsSync(replaced) ? certificateFacts(readPemFile(replaced)) : [])].map(
     ({ serialNumber }) => serialNumber,
@@ -77,7 +77,7 @@ function listsIn(text: string): readonly RevocationList[] {
   try {
     return revocationListsIn(Buffer.from(text, "latin1"));
   } catch (error) {
-    throw new CertificateError("it is no revocation list, or damaged", { cause: error });
+    throw new CertificateError("it is not a valid revocation list", { cause: error });
   }
 }
 

@@ -21,7 +21,7 @@ export interface RevocationOptions {
   readonly list?: string | undefined;
 }
 
-const DAMAGED = "it is no revocation list, or damaged";
+const DAMAGED = "it is not a valid revocation list";
 
 /** OID of the extension cRLNumber. */
 const CRL_NUMBER = "2.5.29.20";
@@ -41,7 +41,7 @@ export async function revokeCertificates(
   // certificate that it issued.
   const own = parseCertificate(certificatesIn(authority.cert)[0]);
   if (isSelfSigned(own) && serialNumbers.some((number) => serialOf(number) === own.serialNumber))
-    throw new CertificateError("an authority can't revoke itself; create another one, and replace its certificates");
+    throw new CertificateError("a CA can't revoke itself; create a new CA, and reissue the certificates");
   const before = list === undefined ? undefined : await parseList(x509, list, authority);
   const signingKey = signingKeyOf(issuer.privateKey);
   const { rawData } = await x509.X509CrlGenerator.create({
@@ -86,7 +86,7 @@ async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promi
   if (lists.length > 1)
     throw new CertificateError(`it contains ${lists.length} lists, and only a single one can be extended`);
   if (await list.verify({ publicKey: new x509.X509Certificate(certificatesIn(cert)[0].raw).publicKey })) return list;
-  throw new CertificateError("another authority signed it");
+  throw new CertificateError("it was signed by a different CA");
 }
 
 /** Returns the CRL number and authority key identifier extensions. */

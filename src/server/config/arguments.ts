@@ -46,7 +46,7 @@ function requireKnown(name: string): void {
   if (isKnownName(name)) return;
   const [first = "", ...rest] = name.split(/\s+/);
   if (rest.length > 0 && isKnownName(first))
-    throw new ServerConfigError(`${quoted(`--${name}`)} is one word; write --${first}=${rest.join(" ")}`);
+    throw new ServerConfigError(`${quoted(`--${name}`)} was passed as a single argument; write --${first}=${rest.join(" ")}`);
   const meant = FLAGS_MEANT.get(name);
   const hint = didYouMean((meant === undefined ? flagsLike(name) : [meant]).map((flag) => `--${flag}`));
   throw new ServerConfigError(`there is no flag --${name}${hint} (keelson serve --help lists all)`);
@@ -60,7 +60,7 @@ function adviceForStrayWord(word: string, before: readonly string[]): string {
   if (/^[\u2010-\u2015\u2212]/.test(word)) return "it begins with a typographic dash: type -- instead";
   if (isBareFlag && isSwitch(name) && (parseBool(word) !== undefined || word === "if-new"))
     return `write ${last}=${word}`;
-  if (isBareFlag && !isSwitch(name)) return `${lastButOne} lacks its value, and took ${last} for it`;
+  if (isBareFlag && !isSwitch(name)) return `${lastButOne} is missing its value, so ${last} was read as the value`;
   if (last.endsWith(",")) return "remove the space after the comma";
   if (/\.(ya?ml|json|conf)$/.test(word)) return `write --config-file ${word}`;
   return "flags are --name value or --name=value";

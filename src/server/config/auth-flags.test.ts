@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { jwtOf } from "./auth-flags.ts";
 
-test("a key for JWTs is read like every PEM file, and a refusal names the file", () => {
+test("JWT keys are parsed like other PEM files, and errors include the file name", () => {
   const directory = temporaryDirectory();
   const file = path.join(directory, "key.pem");
   const optionsFor = (name: string, content: string | Buffer) => {

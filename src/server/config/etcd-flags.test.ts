@@ -46,7 +46,7 @@ test("every flag of etcd 3.5 is known", () => {
   assert.deepEqual(unknown, []);
 });
 
-test("a file with all keys of etcd's sample is accepted, with a line for each ignored one", () => {
+test("etcd's sample configuration file is accepted, with a warning for each ignored key", () => {
   const { config, warnings } = loadFile(`
 name: 'a'
 data-dir:
@@ -108,7 +108,7 @@ auto-compaction-retention: "1"
   ]);
 });
 
-test("etcd's files have durations in nanoseconds, switches of YAML 1.1, and shorter names in their sections", () => {
+test("the configuration file accepts nanosecond durations, YAML 1.1 booleans and short section keys", () => {
   const { config, warnings } = loadFile(`
 experimental-corrupt-check-time: 14400000000000
 warning-apply-duration: 250000000
@@ -127,12 +127,12 @@ peer-transport-security: { allowed-cn: [] }
   );
 });
 
-test("variables as Ansible writes them: False, and 0 for the default", () => {
+test("environment variables accept Ansible's spellings: False, and 0 for the default", () => {
   const { config, warnings } = loadConfig([], { ETCD_PEER_CLIENT_CERT_AUTH: "False", ETCD_SNAPSHOT_COUNT: "0" });
   assert.deepEqual([config.snapshotCount, warnings], [10_000, []]);
 });
 
-test("refused is what would change the members, the data or who can read it", () => {
+test("unsupported etcd flags are rejected only if they affect membership, data or access", () => {
   for (const word of [
     "--discovery=http://d.example/1",
     "--discovery-srv=d.example",
@@ -144,7 +144,7 @@ test("refused is what would change the members, the data or who can read it", ()
   assert.equal(loadConfig(ignored, {}).warnings.length, ignored.length);
 });
 
-test("clients are also served at the addresses for HTTP alone, of which none is advertised", () => {
+test("--listen-client-http-urls adds listeners that are not advertised", () => {
   const words = ["--listen-client-urls=http://127.0.0.1:1", "--listen-client-http-urls=http://127.0.0.1:2"];
   const { listenClientUrls, advertiseClientUrls } = loadConfig(words, {}).config;
   assert.deepEqual(

@@ -26,6 +26,6 @@ export function readFeatureGates(text: string, peerUrls: readonly ParsedUrl[]): 
   if (!setsLocalAddress) return { peerLocalAddress: undefined, warnings };
   const peerLocalAddress = peerUrls.find(({ host }) => isIP(host) !== 0 && !LOOPBACK_OR_ANY.test(host))?.host;
   if (peerLocalAddress === undefined)
-    warnings.push("SetMemberLocalAddr has no effect: --initial-advertise-peer-urls has no IP address beyond loopback");
+    warnings.push("SetMemberLocalAddr has no effect: --initial-advertise-peer-urls has no non-loopback IP address");
   return { peerLocalAddress, warnings };
 }

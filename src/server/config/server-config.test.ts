@@ -32,13 +32,13 @@ function withFile<T>(content: string | Buffer, run: (file: string) => T): T {
   return run(file);
 }
 
-test("a member claims to be alone only if it begins a cluster of one", () => {
+test("isAlone is set only when bootstrapping a single-member cluster", () => {
   assert.equal(config().isAlone, true);
   assert.equal(config("--initial-cluster-state=existing").isAlone, false);
   assert.equal(config("--initial-cluster=default=http://localhost:2380,b=http://localhost:2381").isAlone, false);
 });
 
-test("nothing said: one member on loopback, with etcd's defaults", () => {
+test("the default configuration is a single member on loopback, with etcd's defaults", () => {
   const defaults = config();
   assert.equal(defaults.name, "default");
   assert.equal(defaults.dataDir, "default.etcd");
@@ -54,12 +54,12 @@ test("nothing said: one member on loopback, with etcd's defaults", () => {
   assert.deepEqual([defaults.cors, defaults.hostWhitelist], [[], []]);
 });
 
-test("the syntaxes of Go: one dash or two, = or a word, switches alone", () => {
+test("flags use Go's syntax: one or two dashes, an optional =, and booleans without a value", () => {
   assert.equal(config("--name", "a").name, "a");
   assert.equal(config("--name=a").name, "a");
   assert.equal(config("-name", "a").name, "a");
   assert.equal(config("-name=a=b").name, "a=b");
-  assert.equal(config("--name", "a", "--name", "b").name, "b", "the last one");
+  assert.equal(config("--name", "a", "--name", "b").name, "b", "the last value wins");
   assert.equal(config("--strict-reconfig-check").strictReconfigCheck, true);
   assert.equal(config("--strict-reconfig-check=false").strictReconfigCheck, false);
   assert.equal(config("-strict-reconfig-check=F").strictReconfigCheck, false);
@@ -68,7 +68,7 @@ test("the syntaxes of Go: one dash or two, = or a word, switches alone", () => {
   assert.match(refusal(["serve"]), /"serve" is not a flag/);
 });
 
-test("a flag is before a variable is before the file", () => {
+test("flags override environment variables, which override the configuration file", () => {
   withFile("name: from-file\nelection-timeout: 3000\nsnapshot-count: 7\n", (file) => {
     const environment = { ETCD_NAME: "from-environment", ETCD_ELECTION_TIMEOUT: "2000", ETCD_CONFIG_FILE: file };
     const loaded = loadConfig(["--name", "from-flag"], environment).config;
@@ -79,7 +79,7 @@ test("a flag is before a variable is before the file", () => {
   });
 });
 
-test("a file may be saved in UTF-16, as PowerShell does, or with any line ends", () => {
+test("the configuration file may use UTF-16 and any line ending", () => {
   withFile(Buffer.from("\uFEFFname: Zoë\r\nelection-timeout: 3000\r\n", "utf16le"), (file) => {
     const loaded = config("--config-file", file);
     assert.deepEqual([loaded.name, loaded.electionTimeoutMs], ["Zoë", 3000]);
@@ -87,7 +87,7 @@ test("a file may be saved in UTF-16, as PowerShell does, or with any line ends",
   withFile("# a member\rname: a\r", (file) => assert.equal(config("--config-file", file).name, "a"));
 });
 
-test("a file has etcd's form: texts, numbers, switches, lists, sections", () => {
+test("the configuration file supports etcd's strings, numbers, booleans, lists and sections", () => {
   const content = [
     "data-dir: /var/lib/keelson",
     "strict-reconfig-check: false",
@@ -105,7 +105,7 @@ test("a file has etcd's form: texts, numbers, switches, lists, sections", () => 
     assert.equal(loaded.walDir, undefined);
   });
   withFile("peer-transport-security: {cert-file: a.pem}", (file) => {
-    assert.match(refusal(["--config-file", file]), /^--peer-cert-file and --peer-key-file are needed together$/);
+    assert.match(refusal(["--config-file", file]), /^--peer-cert-file and --peer-key-file must be set together$/);
   });
   withFile("nmae: a", (file) => assert.match(refusal(["--config-file", file]), /there is no setting "nmae"/));
   withFile("heartbeat-interval: soon", (file) => {
@@ -119,7 +119,7 @@ test("a file has etcd's form: texts, numbers, switches, lists, sections", () => 
   assert.match(refusal(["--config-file", "/nowhere.yaml"]), /cannot read --config-file \/nowhere.yaml/);
 });
 
-test("a wrong value is told in one line: flag, value, what is allowed", () => {
+test("an invalid flag value gives a one-line error with the flag, the value and the allowed values", () => {
   const cases: readonly [string, RegExp][] = [
     ["--heartbeat-interval=x", /^--heartbeat-interval is "x"; allowed: an integer from 1 to 50000 \(ms\)$/],
     ["--heartbeat-interval=1e3", /an integer/],
@@ -132,7 +132,7 @@ test("a wrong value is told in one line: flag, value, what is allowed", () => {
     ["--listen-peer-urls=", /http:\/\/host:port/],
     ["--initial-cluster=a", /name=URL pairs/],
     ["--initial-cluster-state=joining", /allowed: new, existing, auto$/],
-    ["--name=", /not empty/],
+    ["--name=", /non-empty/],
     ["--auto-compaction-retention=soon", /a number of hours, or a duration/],
     ["--warning-apply-duration=5", /a duration such as/],
     ["--watch-progress-notify-interval=1ms", /at least 100ms/],
@@ -146,7 +146,7 @@ test("a wrong value is told in one line: flag, value, what is allowed", () => {
   assert.match(refusal([], { ETCD_LOG_LEVEL: "loud" }), /^--log-level is "loud" \(ETCD_LOG_LEVEL\); allowed: debug/);
 });
 
-test("what is not supported is refused rather than ignored, but values that ask for nothing pass", () => {
+test("unsupported settings are rejected, unless their value disables the feature", () => {
   assert.match(refusal(["--auth-token", "jwt,key=a"]), /allowed: simple, or jwt,sign-method=/);
   assert.match(refusal(["--auth-token", "jwt,sign-method=RS256"]), /it needs a key: priv-key=FILE/);
   assert.match(refusal([], { ETCD_CA_FILE: "ca.pem" }), /^ETCD_CA_FILE is not supported: use --trusted-ca-file/);
@@ -154,7 +154,7 @@ test("what is not supported is refused rather than ignored, but values that ask 
   assert.deepEqual(warnings, []);
 });
 
-test("older and harmless flags warn", () => {
+test("renamed and ignored flags cause warnings", () => {
   const { config: loaded, warnings } = loadConfig(
     ["--experimental-watch-progress-notify-interval=5s", "--logger=zap", "--pre-vote=false"],
     { ETCD_NMAE: "x" },
@@ -181,7 +181,7 @@ test("durations have Go's syntax", () => {
   assert.match(refusal(["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"]), /a number of revisions/);
 });
 
-test("compaction under pressure is a switch that also takes if-new", () => {
+test("--auto-compaction-under-pressure accepts true, false and if-new", () => {
   const flag = "--auto-compaction-under-pressure";
   const given = [[], [flag], [`${flag}=false`], [`${flag}=if-new`]];
   const settings = given.map((words) => config(...words).compactionUnderPressure);
@@ -199,7 +199,7 @@ test("an initial cluster may give a member several URLs", () => {
   ]);
 });
 
-test("members that have not started have no name, as member add prints them", () => {
+test("--initial-cluster accepts unnamed members only when joining an existing cluster", () => {
   const words = ["--name=a", "--initial-cluster==http://h:3,a=http://h:1", "--initial-advertise-peer-urls=http://h:1"];
   assert.deepEqual(config(...words, "--initial-cluster-state=existing").initialCluster, [
     { name: "", peerUrls: ["http://h:3"] },
@@ -208,7 +208,7 @@ test("members that have not started have no name, as member add prints them", ()
   assert.match(refusal(words), /allowed: a name for each URL of a new cluster/);
 });
 
-test("clients may use Unix sockets, and peers those without TLS", () => {
+test("client URLs may be Unix sockets, and peer URLs may be Unix sockets without TLS", () => {
   const { listenClientUrls, advertiseClientUrls } = config("--listen-client-urls=unix:///run/k.sock,unix://k.sock");
   assert.deepEqual(
     listenClientUrls.map(({ socketFile }) => socketFile),
@@ -220,7 +220,7 @@ test("clients may use Unix sockets, and peers those without TLS", () => {
   assert.match(refusal(["--listen-client-urls=unix:///run/"]), /or unix:\/\/\/path/);
 });
 
-test("IPv6 addresses, quotas", () => {
+test("IPv6 listen URLs and --quota-backend-bytes are parsed", () => {
   assert.deepEqual(config("--listen-client-urls=http://[::1]:1").listenClientUrls, [
     { url: "http://[::1]:1", host: "::1", port: 1 },
   ]);
@@ -228,7 +228,7 @@ test("IPv6 addresses, quotas", () => {
   assert.equal(config("--quota-backend-bytes=5000").quotaBytes, 5000);
 });
 
-test("no name is both obeyed and foreign, and help has every flag", () => {
+test("no flag is both supported and unsupported, and the help lists every flag", () => {
   const help = flagsHelp();
   for (const name of FLAG_NAMES) {
     assert.equal(UNSUPPORTED_FLAGS.has(name), false, name);
@@ -247,17 +247,17 @@ test("simple tokens expire only with --auth-token-ttl, where 0 is etcd's default
   });
 });
 
-test("auto needs a secret, or certificates of a CA on all peer URLs", () => {
+test("--initial-cluster-state=auto requires a peer secret, or CA-signed certificates on all peer URLs", () => {
   const auto = "--initial-cluster-state=auto";
   const https = "--initial-advertise-peer-urls=https://a:2380";
   const certificates = ["--peer-cert-file=c", "--peer-key-file=k", "--peer-trusted-ca-file=ca"];
   for (const words of [[], ["--peer-allow-insecure"], [https, "--peer-auto-tls"], certificates])
-    assert.match(refusal([auto, ...words]), /^--initial-cluster-state=auto lets peers join, so they must prove/);
+    assert.match(refusal([auto, ...words]), /^--initial-cluster-state=auto requires peer authentication/);
   for (const words of [["--peer-secret-file=s"], [https, ...certificates]])
     assert.equal(config(auto, ...words).initialClusterState, "auto");
 });
 
-test("$(NAME) in ETCD_INITIAL_CLUSTER is that variable", () => {
+test("$(NAME) in ETCD_INITIAL_CLUSTER expands to the environment variable", () => {
   const environment = { ETCD_INITIAL_CLUSTER: "a=http://a.$(ZONE):2380,b=http://b.$(ZONE):2380" };
   const { initialCluster } = loadConfig([], { ...environment, ZONE: "test" }).config;
   assert.deepEqual(

@@ -123,7 +123,7 @@ function requireAgreement(values: FlagValues): void {
     );
   if (values["initial-cluster-state"] === "auto" && !canAuthenticatePeers(values))
     throw new ServerConfigError(
-      "--initial-cluster-state=auto lets peers join, so they must prove who they are: set --peer-secret-file, or use https:// peer URLs with --peer-cert-file and --peer-trusted-ca-file",
+      "--initial-cluster-state=auto requires peer authentication, because peers join automatically: set --peer-secret-file, or use https:// peer URLs with --peer-cert-file and --peer-trusted-ca-file",
     );
 }
 

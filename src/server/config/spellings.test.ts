@@ -24,7 +24,7 @@ function assertRefused(run: () => unknown, message: RegExp): void {
   assert.throws(run, { message: /^[^\r\n]*$/ });
 }
 
-test("a list may have empty elements and spaces, but not only those", () => {
+test("list flags tolerate spaces and empty elements, but need at least one element", () => {
   const expected = [
     { name: "a", peerUrls: ["http://h:1"] },
     { name: "b", peerUrls: ["http://h:2"] },
@@ -36,7 +36,7 @@ test("a list may have empty elements and spaces, but not only those", () => {
   assertRefused(() => load("--listen-client-urls=,"), /allowed: URLs/);
 });
 
-test("an address that is named twice is opened once", () => {
+test("duplicate listen URLs are merged", () => {
   const { listenPeerUrls } = load("--listen-peer-urls=http://127.0.0.1:1,http://127.0.0.1:1/").config;
   assert.deepEqual(listenPeerUrls, [{ url: "http://127.0.0.1:1", host: "127.0.0.1", port: 1 }]);
 });
@@ -48,14 +48,14 @@ test("numbers and durations have Go's spellings", () => {
   assertRefused(() => load("--quota-backend-bytes=8GB"), /without a unit, such as 8589934592 for 8 GiB/);
 });
 
-test("a value that asks etcd for the default does so here", () => {
+test("empty and zero flag values select the default, as in etcd", () => {
   const empty = ["auto-compaction-mode", "auto-compaction-retention", "metrics", "log-level", "advertise-client-urls"];
   const zero = ["bcrypt-cost", "watch-progress-notify-interval"];
   assert.deepEqual(load(...empty.map((name) => `--${name}=`), ...zero.map((name) => `--${name}=0`), "--"), load());
   assert.deepEqual(loadFile(...zero.map((name) => `${name}: 0`)), load());
 });
 
-test("peer-client-cert-auth in the section for peers is ignored, and the CA file decides, as in etcd", () => {
+test("peer-client-cert-auth in peer-transport-security is ignored in favor of the CA file, as in etcd", () => {
   const lines = ["peer-transport-security:", "  peer-client-cert-auth: true"];
   assert.deepEqual(loadFile(...lines, "name: default"), {
     config: load().config,
@@ -66,7 +66,7 @@ test("peer-client-cert-auth in the section for peers is ignored, and the CA file
   assert.equal(loadFile(...lines, "  trusted-ca-file: ca.crt").config.security.peers.requiresCertificate, true);
 });
 
-test("a flag's full name in a section counts, unless the section has the right key too", () => {
+test("a full flag name in a configuration section applies, unless the section also has the correct key", () => {
   const lines = ["peer-transport-security:", "  peer-trusted-ca-file: long.crt", "  peer-cert-allowed-cn: member"];
   const { config, warnings } = loadFile(...lines);
   const { caFile, allowedCommonNames } = config.security.peers;
@@ -81,7 +81,7 @@ test("a top-level key that is indented below the section for peers is ignored, a
   assert.match(warnings.join(), /force-new-cluster in peer-transport-security is ignored.*move it to the top level/);
 });
 
-test("ca-file of etcd 3.3 is ignored beside trusted-ca-file, and refused alone", () => {
+test("etcd 3.3's ca-file is ignored if trusted-ca-file is set, and rejected otherwise", () => {
   const lines = ["peer-transport-security:", "  ca-file: old.crt"];
   const { config, warnings } = loadFile(...lines, "  trusted-ca-file: new.crt");
   assert.equal(config.security.peers.caFile, "new.crt");
@@ -89,7 +89,7 @@ test("ca-file of etcd 3.3 is ignored beside trusted-ca-file, and refused alone",
   assertRefused(() => loadFile(...lines), /not supported: use --peer-trusted-ca-file/);
 });
 
-test("of a repeated key or section the last one counts, with a warning", () => {
+test("the last of several duplicate YAML keys or sections wins, with a warning", () => {
   const { config, warnings } = loadFile("name: a", "snapshot-count: 5", "name: b");
   assert.deepEqual([config.name, warnings], ["b", ['FILE, line 3: "name" is repeated; line 1 is ignored']]);
   const section = "client-transport-security:";
@@ -113,14 +113,14 @@ test("a file may use anchors, merge keys, y and n, and end with an empty documen
   assert.deepEqual([config.strictReconfigCheck, warnings], [false, []]);
 });
 
-test("a comment may follow a quote without a space", () => {
+test("a YAML comment may follow a closing quote without a space", () => {
   assert.deepEqual(
     loadFile("name: 'a'#remark", "cors: [b]#remark", "wal-dir: c#d"),
     load("--name=a", "--cors=b", "--wal-dir=c#d"),
   );
 });
 
-test("a text that YAML changes keeps YAML's meaning, with a warning", () => {
+test("an unquoted string that YAML parses as another type is converted, with a warning", () => {
   const changes = {
     "01": "1",
     "1.10": "1.1",
@@ -145,12 +145,12 @@ test("a text that YAML changes keeps YAML's meaning, with a warning", () => {
   assert.deepEqual(loadFile("name: 7", "quota-backend-bytes: 8e9", "pre-vote: True", "wal-dir:").warnings, []);
 });
 
-test("a file without settings gets a warning", () => {
+test("an empty configuration file causes a warning", () => {
   for (const text of ["", "\n", "# name: a", "---", "{}", "name:", "\uFEFF"])
     assert.deepEqual(loadFile(text).warnings, ["--config-file FILE is empty: it has no setting with a value"], text);
 });
 
-test("a path with ~, and what a file of variables leaves in a value, are kept with a warning", () => {
+test("values with ~, quotes, whitespace or $VARIABLE are kept literally, with a warning", () => {
   const { config, warnings } = loadFile("data-dir: ~/keelson");
   assert.equal(config.dataDir, "~/keelson");
   assert.match(warnings.join(), /^data-dir in FILE is "~\/keelson": ~ is not expanded/);
@@ -172,7 +172,7 @@ test("a quota above 64 GiB gets a warning", () => {
     assert.match(load(`--quota-backend-bytes=${text}`).warnings.join(), /the store supports at most 64 GiB/);
 });
 
-test("an unknown name is refused as it was written, with the name that was meant", () => {
+test("an unknown setting is rejected with a spelling suggestion", () => {
   assertRefused(() => load("--data-dri=d"), /no flag --data-dri; did you mean --data-dir\?/);
   assertRefused(() => load("--port=1"), /did you mean --listen-client-urls\?/);
   assertRefused(() => loadFile("", "data_dir: d"), /line 2: there is no setting "data_dir"; did you mean data-dir\?/);
@@ -185,17 +185,17 @@ test("an unknown name is refused as it was written, with the name that was meant
   assert.match(loadConfig([], { ETCD_DATADIR: "d" }).warnings.join(), /did you mean ETCD_DATA_DIR\?$/);
 });
 
-test("a stray word on the command line is refused with advice", () => {
+test("a stray command-line argument is rejected with advice", () => {
   assertRefused(() => load("--auto-tls", "false"), /write --auto-tls=false$/);
-  assertRefused(() => load("--name", "--data-dir", "d"), /--name lacks its value, and took --data-dir for it$/);
+  assertRefused(() => load("--name", "--data-dir", "d"), /--name is missing its value, so --data-dir was read as the value$/);
   assertRefused(() => load("\u2013name", "a"), /typographic dash/);
   assertRefused(() => load("--cors", "a,", "b"), /remove the space after the comma$/);
   assertRefused(() => load("member.yaml"), /write --config-file member.yaml$/);
-  assertRefused(() => load("--name a"), /is one word; write --name=a$/);
+  assertRefused(() => load("--name a"), /was passed as a single argument; write --name=a$/);
   assertRefused(() => load("--snapshot-count=5\r\n"), /is "5\\r\\n"; allowed/);
 });
 
-test("a file that is not YAML is refused with advice", () => {
+test("a configuration file with invalid YAML is rejected with advice", () => {
   assertRefused(() => loadFile("# member", 'ETCD_NAME="a"', 'ETCD_DATA_DIR="d"'), /EnvironmentFile=/);
   assertRefused(() => loadFile("name:\u00a0a", "data-dir: d"), /line 1: replace the no-break space/);
   assertRefused(() => loadFile("socket-options:", "\u00a0\u00a0reuse-port: true"), /line 2: replace the no-break/);

@@ -4,7 +4,7 @@ import { loadConfig } from "./server-config.ts";
 
 const securityOf = (...flags: string[]) => loadConfig(flags, {}).config.security;
 
-test("as in etcd, a CA for clients makes their certificates necessary", () => {
+test("--trusted-ca-file makes client certificates mandatory, as in etcd", () => {
   const { clients, peers } = securityOf("--trusted-ca-file=ca.pem");
   assert.deepEqual([clients.requiresCertificate, peers.requiresCertificate], [true, false]);
   assert.deepEqual([clients.checksCallerAddress, peers.checksCallerAddress], [false, true]);
@@ -12,13 +12,13 @@ test("as in etcd, a CA for clients makes their certificates necessary", () => {
   assert.equal(skips.checksCallerAddress, false);
 });
 
-test("certificates name users only with --client-cert-auth", () => {
+test("client certificates identify users only with --client-cert-auth", () => {
   const identityOf = (...flags: string[]) => securityOf("--trusted-ca-file=ca.pem", ...flags).clientIdentity;
   assert.deepEqual([identityOf(), identityOf("--client-cert-auth")], [undefined, "cn"]);
   assert.equal(identityOf("--client-cert-auth", "--client-cert-identity=uri"), "uri");
 });
 
-test("cipher suites have Go's and IANA's names, and those of TLS 1.3 are always there", () => {
+test("--cipher-suites accepts Go and IANA names, and always leaves a TLS 1.3 suite enabled", () => {
   const ciphers = (names: string): string => securityOf("--cipher-suites", names).clients.ciphers;
   const newer = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
   assert.equal(
@@ -33,7 +33,7 @@ test("cipher suites have Go's and IANA's names, and those of TLS 1.3 are always 
   );
 });
 
-test("settings that would protect nothing, or contradict each other, are refused", () => {
+test("ineffective or contradictory TLS flags are rejected", () => {
   const refusals: readonly [flags: string[], RegExp][] = [
     [["--client-cert-auth"], /^ServerConfigError: --client-cert-auth needs --trusted-ca-file$/],
     [["--peer-client-cert-auth"], /--peer-client-cert-auth needs --peer-trusted-ca-file/],
@@ -41,7 +41,7 @@ test("settings that would protect nothing, or contradict each other, are refused
     [["--peer-cert-allowed-cn=member"], /--peer-cert-allowed-.* need --peer-trusted-ca-file/],
     [
       ["--peer-trusted-ca-file=ca.pem", "--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"],
-      /exclude each other/,
+      /are mutually exclusive/,
     ],
     [["--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"], /--tls-min-version is higher/],
     [["--tls-min-version=TLS1.1"], /allowed: TLS1.2, TLS1.3$/],

@@ -167,7 +167,7 @@ function pairOf(
 ): KeyPairFiles | undefined {
   const [certFile, keyFile] = [values[certificate], values[key]];
   if ((certFile === "") !== (keyFile === ""))
-    throw new ServerConfigError(`--${certificate} and --${key} are needed together`);
+    throw new ServerConfigError(`--${certificate} and --${key} must be set together`);
   return certFile === "" ? undefined : { certFile, keyFile };
 }
 
@@ -178,7 +178,7 @@ function requireAgreement(settings: TlsSettings): void {
   if (requiresCertificate && caFile === undefined)
     throw new ServerConfigError(`--${prefix}client-cert-auth needs --${prefix}trusted-ca-file`);
   if (allowedCommonNames.length > 0 && allowedHostnames.length > 0)
-    throw new ServerConfigError(`--${side}-cert-allowed-cn and --${side}-cert-allowed-hostname exclude each other`);
+    throw new ServerConfigError(`--${side}-cert-allowed-cn and --${side}-cert-allowed-hostname are mutually exclusive`);
   const isRestricted = crlFile !== undefined || allowedCommonNames.length + allowedHostnames.length > 0;
   if (isRestricted && !requiresCertificate)
     throw new ServerConfigError(

@@ -46,8 +46,8 @@ const renamed = (to: FlagName): UnsupportedFlag => ({ handling: "renamed", to })
 export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<string, UnsupportedFlag>([
   ["ca-file", replaced("trusted-ca-file")],
   ["peer-ca-file", replaced("peer-trusted-ca-file")],
-  ["client-cert-file", ignored("the JSON gateway calls the services without a connection")],
-  ["client-key-file", ignored("the JSON gateway calls the services without a connection")],
+  ["client-cert-file", ignored("the JSON gateway runs in-process and needs no client certificate")],
+  ["client-key-file", ignored("the JSON gateway runs in-process and needs no client certificate")],
   ["experimental-peer-skip-client-san-verification", renamed("peer-skip-client-san-verification")],
   ["discovery", refused(DISCOVERY)],
   ["discovery-fallback", refused(DISCOVERY, ["", "proxy", "exit"])],
@@ -78,24 +78,24 @@ export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<s
     ]),
     [ROTATION]: ["log-rotation-config-json"],
     [ALL_COMPARED]: ["compact-hash-check-time", "experimental-compact-hash-check-time"],
-    "compaction chooses its own batches": [
+    "compaction batches are sized automatically": [
       "compaction-batch-limit",
       "experimental-compaction-batch-limit",
       "compaction-sleep-interval",
       "experimental-compaction-sleep-interval",
     ],
-    "slow requests are not logged; slow turns are (--warning-apply-duration)": [
+    "slow event loop iterations are logged instead of slow requests (--warning-apply-duration)": [
       "warning-unary-request-duration",
       "experimental-warning-unary-request-duration",
     ],
     "client pings are not limited": ["grpc-keepalive-min-time"],
     "TCP keepalive detects lost connections": ["grpc-keepalive-interval", "grpc-keepalive-timeout"],
-    "members notice lost connections by their heartbeats": ["raft-read-timeout", "raft-write-timeout"],
+    "heartbeats detect lost peer connections": ["raft-read-timeout", "raft-write-timeout"],
     "use --log-format": ["logger"],
     "--log-level applies to all packages": ["log-package-levels"],
     "two snapshots are always kept": ["max-snapshots"],
     "log files are removed when they are no longer needed": ["max-wals"],
-    "the store chooses its own batches": ["backend-batch-interval", "backend-batch-limit"],
+    "commit batches are sized automatically": ["backend-batch-interval", "backend-batch-limit"],
     "the store is not bbolt": ["backend-bbolt-freelist-type", "experimental-backend-bbolt-freelist-type"],
     "the log keeps entries for lagging followers": [
       "snapshot-catchup-entries",
@@ -125,14 +125,14 @@ export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<s
     ],
     "use --log-level=debug": ["debug"],
     "members serve clients while they defragment": ["experimental-stop-grpc-service-on-defrag"],
-    "the keys are in memory anyway; to keep it from being swapped, set MemorySwapMax=0 in the service file": [
+    "the keys are always in memory; to prevent swapping, set MemorySwapMax=0 in the service file": [
       "memory-mlock",
       "experimental-memory-mlock",
     ],
     "transactions don't copy what they read": ["experimental-txn-mode-write-with-shared-buffer"],
     "two processes can't share a port": ["socket-reuse-port"],
     "Node always sets SO_REUSEADDR": ["socket-reuse-address"],
-    "it had a meaning before etcd 3 only": [
+    "the flag is obsolete": [
       "next-cluster-version-compatible",
       "cluster-active-size",
       "cluster-remove-delay",

@@ -17,7 +17,7 @@ export const textValue = (): z.ZodType<string, string> => z.string();
 
 /** A non-empty string. */
 export const wordValue = (): z.ZodType<string, string> =>
-  parsed("a text that is not empty", (text) => text || undefined);
+  parsed("a non-empty string", (text) => text || undefined);
 
 export function choiceValue<const Choices extends readonly string[]>(
   choices: Choices,
@@ -52,7 +52,7 @@ function integerOf(text: string): number | undefined {
 
 /** Bytes; any negative number means no quota, as in etcd. */
 export const quotaValue = (): z.ZodType<number, string> =>
-  parsed("a number of bytes without a unit, such as 8589934592 for 8 GiB; 0: 2 GiB, -1: no quota", (text) => {
+  parsed("a number of bytes without a unit, such as 8589934592 for 8 GiB; 0 for 2 GiB, or -1 for no quota", (text) => {
     const bytes = integerOf(text);
     return bytes === undefined ? undefined : Math.min(bytes, Number.MAX_SAFE_INTEGER);
   });
@@ -147,7 +147,7 @@ export const advertisedUrls = (to: UrlsFor): z.ZodType<readonly ParsedUrl[], str
 
 /** URLs to listen on. The host is an IP address or localhost: a name might resolve to an unexpected address. */
 export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<readonly ParsedUrl[], string> =>
-  parsed(`URLs ${FORMS}; host: an IP address or localhost`, (text) => {
+  parsed(`URLs ${FORMS}; the host must be an IP address or localhost`, (text) => {
     if (optional && text === "") return [];
     const endpoints = listOf(text, (url) => endpointOf(url, to));
     if (endpoints?.every(isLocal) !== true) return undefined;
@@ -174,7 +174,7 @@ export interface InitialMember {
 /** "a=http://h:1,b=http://h:2,a=http://h:3": a repeated name adds a URL. An empty text gives an empty list.
  * A member that was added but has not started has no name yet: `member add` prints it as "=http://h:4". */
 export const initialCluster = (): z.ZodType<readonly InitialMember[], string> =>
-  parsed(`name=URL pairs separated by commas, URLs ${FORMS}, no URL twice`, (text) => {
+  parsed(`name=URL pairs separated by commas, URLs ${FORMS}, without duplicates`, (text) => {
     if (text === "") return [];
     const urlsOf = new Map<string, string[]>();
     const seen = new Set<string>();

@@ -10,7 +10,7 @@ function status(rules: BrowserRules, host: string | undefined, origin?: string, 
   return verdict.allowed ? 200 : verdict.status;
 }
 
-test("with --host-whitelist: addresses, localhost and the own names always, others only if they are listed", () => {
+test("--host-whitelist allows listed hosts, IP addresses, localhost and the member's own names", () => {
   for (const host of [
     undefined,
     "127.0.0.1:2379",
@@ -27,7 +27,7 @@ test("with --host-whitelist: addresses, localhost and the own names always, othe
   assert.equal(status({ ...listed, hosts: ["*"] }, "evil.example"), 200);
 });
 
-test("without it programs use any name, and pages only those of this member (DNS rebinding)", () => {
+test("without --host-whitelist, only browsers are limited to the member's host names (DNS rebinding)", () => {
   assert.equal(status(byDefault, "etcd.monitoring.svc:2379"), 200);
   assert.equal(status(byDefault, "etcd.monitoring.svc:2379", undefined, "Prometheus/3.1"), 200);
   assert.equal(status(byDefault, "self.example:2379", "http://ui.example"), 200);
@@ -37,12 +37,12 @@ test("without it programs use any name, and pages only those of this member (DNS
   assert.equal(status(byDefault, "localhost:2379", undefined, browser), 200);
 });
 
-test("origins: none but those of --cors; a client that is no browser has none", () => {
+test("cross-origin requests require --cors, and requests without an Origin are allowed", () => {
   assert.equal(status(listed, "localhost"), 200);
   assert.equal(
     status(listed, "localhost", "http://localhost:2379"),
     403,
-    "a page on another port of this machine, too",
+    "another port on the same host is a different origin",
   );
   assert.equal(status(listed, "localhost", "null"), 403);
   const open = checkBrowserRequest(byDefault, { host: "localhost", origin: "http://ui.example", userAgent: undefined });
@@ -51,7 +51,7 @@ test("origins: none but those of --cors; a client that is no browser has none", 
   assert.equal(status({ ...byDefault, cors: ["*"] }, "localhost", "http://any"), 200);
 });
 
-test("the member's own page: it reads, and writes with --ui=write; a page of another port is foreign", () => {
+test("the web UI may read, may write only with --ui=write, and must have the same origin", () => {
   const call = (ui: BrowserRules["ui"], gatewayPath: string, origin = "http://127.0.0.1:2379"): number => {
     const verdict = checkBrowserRequest(
       { ...listed, ui },
@@ -69,6 +69,6 @@ test("the member's own page: it reads, and writes with --ui=write; a page of ano
   assert.equal(
     checkBrowserRequest({ ...listed, ui: "write" }, rebound).allowed,
     false,
-    "a name that leads here is still unknown",
+    "an unknown host name is rejected even if the origin matches",
   );
 });

@@ -58,10 +58,10 @@ export function checkBrowserRequest(
   if (rules.ui !== "off" && isOwnOrigin(origin, host)) {
     if (rules.ui === "write" || gatewayPath === undefined || READING.has(gatewayPath))
       return { allowed: true, headers: {} };
-    return { allowed: false, status: 403, message: "the cluster page only reads: start the member with --ui=write" };
+    return { allowed: false, status: 403, message: "the web UI is read-only: start the member with --ui=write" };
   }
   if (!rules.cors.includes("*") && !rules.cors.includes(origin))
-    return { allowed: false, status: 403, message: `foreign origin "${origin}": allow it with --cors` };
+    return { allowed: false, status: 403, message: `cross-origin request from "${origin}": allow it with --cors` };
   const headers = {
     "access-control-allow-origin": rules.cors.includes("*") ? "*" : origin,
     "access-control-allow-methods": "POST, GET, OPTIONS, PUT, DELETE",

@@ -25,7 +25,7 @@ function member(
 const query = (text: string): URLSearchParams => new URLSearchParams(text);
 const noSpace: Alarm = { memberId: 1n, type: "nospace" };
 
-test("/health: 200 and true, or 503 and why not", async () => {
+test("/health returns 200 when healthy, and 503 with a reason otherwise", async () => {
   const well = await health(member(), query(""));
   assert.deepEqual([well.status, well.body], [200, '{"health":"true","reason":""}']);
   const reasonOf = async (ill: CheckedMember, text = ""): Promise<unknown> => {
@@ -48,12 +48,12 @@ test("/health: 200 and true, or 503 and why not", async () => {
   });
 });
 
-test("/health: an alarm can be excluded, serializable asks this member alone", async () => {
+test("/health can exclude an alarm, and serializable=true checks only the local member", async () => {
   assert.equal((await health(member({ alarms: [noSpace] }), query("exclude=NOSPACE"))).status, 200);
   assert.equal((await health(member({ leader: 0n, reads: false }), query("serializable=true"))).status, 200);
 });
 
-test("/livez and /readyz: ok, the checks by name, each with a path of its own", async () => {
+test("/livez and /readyz list their checks, and serve each check at its own path", async () => {
   const ill = member({ reads: false, isLearner: true });
   const body = async (checked: CheckedMember, path: string, text = ""): Promise<[number, string]> => {
     const answer = await probe(checked, { path, query: query(text) });
@@ -61,7 +61,7 @@ test("/livez and /readyz: ok, the checks by name, each with a path of its own", 
   };
   assert.deepEqual(await body(member(), "/readyz"), [200, "ok\n"]);
   assert.deepEqual(await body(member(), "/livez", "verbose"), [200, "[+]serializable_read ok\nok\n"]);
-  assert.deepEqual(await body(ill, "/livez"), [200, "ok\n"], "it lives, though it cannot serve");
+  assert.deepEqual(await body(ill, "/livez"), [200, "ok\n"], "the member is live although it is not ready");
   assert.deepEqual(await body(ill, "/readyz"), [
     503,
     "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: request timed out\n" +
@@ -81,7 +81,7 @@ test("a member that has never caught up is alive, but neither healthy nor ready"
   assert.match((await health(joining, query(""))).body, /has not caught up/);
 });
 
-test("a member that the cluster doesn't list with its client URLs is alive, but neither healthy nor ready", async () => {
+test("a member that has not published its client URLs is live, but neither healthy nor ready", async () => {
   const nameless = { ...member(), isPublishing: true };
   assert.match((await health(nameless, query(""))).body, /"false".*has not published its name and client URLs/);
   assert.equal((await probe(nameless, { path: "/readyz", query: query("") }))?.status, 503);

@@ -5,7 +5,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { awaitUnlocked, lockData } from "./data-lock.ts";
 import { dataLayout } from "./layout.ts";
 
-test("two members with data directories of their own cannot share one log", async () => {
+test("two members with separate data directories cannot share a WAL directory", async () => {
   const directory = temporaryDirectory();
   const walDir = path.join(directory, "wal");
   const first = await lockData(dataLayout({ dataDir: path.join(directory, "a"), walDir }));
@@ -20,7 +20,7 @@ test("two members with data directories of their own cannot share one log", asyn
   nested.release();
 });
 
-test("the wait for a directory ends when its holder releases it, or when the time is over", async () => {
+test("awaitUnlocked returns when the directory lock is released, or on timeout", async () => {
   const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
   const holder = await lockData(layout);
   await awaitUnlocked(layout, { waitMs: 1 });

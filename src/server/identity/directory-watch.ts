@@ -15,7 +15,7 @@ import { type DataLayout, isData } from "./layout.ts";
 /** Thrown if a volume was mounted or unmounted, or the files were changed externally. Startup must be repeated. */
 export class DirectoryChangedError extends ServerConfigError {
   constructor(directory: string) {
-    super(`${directory} has changed while this member was using it, as when a volume is mounted late`);
+    super(`${directory} has changed while this member was using it, possibly because a volume was mounted late`);
   }
 }
 

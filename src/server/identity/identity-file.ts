@@ -139,7 +139,7 @@ export function readIdentity(
   if (head === undefined) throw damaged;
   if (head.version !== FORMAT_VERSION && head.version !== FORKED_VERSION)
     throw new ServerConfigError(
-      `${file} has format version ${head.version}, but this program supports only versions up to ${FORKED_VERSION}; start the member with a newer program`,
+      `${file} has format version ${head.version}, but this program supports only versions up to ${FORKED_VERSION}; upgrade Keelson`,
     );
   const content = contentSchema.safeParse(json).data;
   if (!isIntact(json)) throw damaged;

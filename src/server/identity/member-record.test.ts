@@ -42,7 +42,7 @@ test("--force-new-cluster applies once while it stays set, and again after a sta
   assert.deepEqual(standings, ["forcing", "restart", "restart", "forcing"]);
 });
 
-test("a start and a forcing return the doubts that they end, once", () => {
+test("MemberRecord.started and beganForcing report each cleared status flag once", () => {
   const { open } = created({ ...IDENTITY, isCopy: true, unfit: "rolled-back" });
   const settings = { peerUrls: ["http://a"], compactsUnderPressure: false };
   assert.deepEqual([open().started(settings), open().started(settings)], [["copy", "rolled-back"], []]);
@@ -51,7 +51,7 @@ test("a start and a forcing return the doubts that they end, once", () => {
   assert.equal(open().identity.unfit, undefined, "a crash must not leave a sole member that waits for its replacement");
 });
 
-test("only a forked identity has version 2, which earlier releases refuse", () => {
+test("only a diverged member's identity file uses format version 2, which earlier releases reject", () => {
   const { file, open } = created();
   const version = () => JSON.parse(readFileSync(file, "utf8")).version;
   open().foundFork();
@@ -60,10 +60,10 @@ test("only a forked identity has version 2, which earlier releases refuse", () =
   assert.equal(version(), 1);
 });
 
-test("a transition that would break an invariant stops the member, and leaves the file as it was", () => {
+test("a MemberRecord transition that would break an invariant throws and leaves the file unchanged", () => {
   const { file, open } = created({ ...IDENTITY, logCreated: false });
   const text = readFileSync(file, "utf8");
-  assert.throws(() => open().moved(5n), /only a member with a log has moved/);
+  assert.throws(() => open().moved(5n), /only a member with a log can be marked as moved/);
   assert.throws(
     () => open().resumed({ type: "resume", epoch: 1n, relocation: [] }, []),
     /only a member that has moved/,
@@ -71,7 +71,7 @@ test("a transition that would break an invariant stops the member, and leaves th
   assert.equal(readFileSync(file, "utf8"), text);
 });
 
-test("neither a new identity nor a transition replaces the file of another member", () => {
+test("MemberRecord never overwrites another member's identity file", () => {
   const { file, open } = created();
   const record = open();
   const mounted = identityText({ ...IDENTITY, memberId: 2n });
@@ -81,14 +81,14 @@ test("neither a new identity nor a transition replaces the file of another membe
   assert.equal(readFileSync(file, "utf8"), mounted);
 });
 
-test("a file that already breaks an invariant doesn't stop a start", () => {
+test("an identity file that already breaks an invariant does not prevent startup", () => {
   const { file, open } = created();
   writeFileSync(file, identityText({ ...IDENTITY, isRelocating: true }));
   open().started({ peerUrls: ["http://a"], compactsUnderPressure: false });
   assert.deepEqual(readIdentity(file)?.peerUrls, ["http://a"]);
 });
 
-test("the removal of a member whose directory was deleted doesn't bring the directory back", () => {
+test("recording a member's removal does not recreate its deleted directory", () => {
   const { file, open } = created();
   const record = open();
   rmSync(path.dirname(file), { recursive: true });
@@ -96,7 +96,7 @@ test("the removal of a member whose directory was deleted doesn't bring the dire
   assert.equal(existsSync(path.dirname(file)), false);
 });
 
-test("a file that is no identity of this version is refused in one line", () => {
+test("a corrupt or unsupported identity file is rejected with a one-line error", () => {
   const { file, open } = created();
   const texts: [string, RegExp][] = [
     ["{", /is damaged/],

@@ -33,9 +33,9 @@ import { identityText, type MemberIdentity, readIdentity } from "./identity-file
 const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>> = {
   "a member that is relocating knows the new URLs": ({ isRelocating, relocation }) =>
     !isRelocating || relocation !== undefined,
-  "a relocation begins an epoch": ({ relocation, epoch }) => relocation === undefined || epoch !== undefined,
-  "forcing begins an epoch": ({ forcing, epoch }) => !forcing || epoch !== undefined,
-  "only a member with a log has moved, has forked or is unfit": ({ logCreated, moveId, unfit, forked }) =>
+  "a relocation requires an epoch": ({ relocation, epoch }) => relocation === undefined || epoch !== undefined,
+  "--force-new-cluster requires an epoch": ({ forcing, epoch }) => !forcing || epoch !== undefined,
+  "only a member with a log can be marked as moved, diverged or needing replacement": ({ logCreated, moveId, unfit, forked }) =>
     logCreated || (moveId ?? unfit ?? forked) === undefined,
 };
 
@@ -69,7 +69,7 @@ export class MemberRecord {
    * Creates the identity file, which assigns the directory to the member. Throws DirectoryChangedError if it exists.
    */
   static create(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): MemberRecord {
-    assert(!identity.removed, "a new member isn't removed");
+    assert(!identity.removed, "a new member must not be marked as removed");
     for (const [invariant, holds] of Object.entries(INVARIANTS)) assert(holds(identity), invariant);
     writeDurably(file, identityText(identity), files, () => {
       if (files.exists(file)) throw new DirectoryChangedError(path.dirname(file));
@@ -97,7 +97,7 @@ export class MemberRecord {
     peerUrls: readonly string[];
     compactsUnderPressure: boolean;
   }): readonly Doubt[] {
-    assert(!this.#identity.forked, "a member that has forked starts only in a new epoch");
+    assert(!this.#identity.forked, "a diverged member can start only in a new epoch");
     const doubts = doubtsIn(this.#identity);
     const last = this.#identity;
     const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
@@ -124,13 +124,13 @@ export class MemberRecord {
 
   /** Records that the directory was started with different peer URLs. See Mover.moveId. */
   moved(moveId: bigint): void {
-    assert((this.#identity.moveId ?? moveId) === moveId, "a directory keeps the id of its move");
+    assert((this.#identity.moveId ?? moveId) === moveId, "a directory's move ID must not change");
     this.#write({ moveId });
   }
 
   /** Records that the moved member keeps its ID at the new `peerUrls`. */
   resumed({ epoch, relocation }: Resumption, peerUrls: readonly string[]): void {
-    assert(this.#identity.moveId !== undefined, "only a member that has moved resumes");
+    assert(this.#identity.moveId !== undefined, "only a member that has moved can resume at new peer URLs");
     const newEpoch = relocation && { epoch, relocation, isRelocating: true as const };
     this.#write({ ...newEpoch, peerUrls, moveId: undefined, isCopy: undefined });
   }
@@ -141,7 +141,7 @@ export class MemberRecord {
    * no other member that could replace this one.
    */
   beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly Doubt[] {
-    assert(!this.#identity.forcing, "one forcing draws one epoch");
+    assert(!this.#identity.forcing, "--force-new-cluster must choose its epoch only once");
     const doubts = doubtsIn(this.#identity);
     this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true, ...NO_DOUBTS });
     return doubts;

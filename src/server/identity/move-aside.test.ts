@@ -7,7 +7,7 @@ import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import { dataLayout } from "./layout.ts";
 import { asideDirectory, moveAside } from "./move-aside.ts";
 
-test("the identity moves last, after a sync, so that a crash leaves no data without it", async () => {
+test("quarantine moves the identity file last, after a sync, so that a crash never orphans data", async () => {
   const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
   for (const directory of [layout.wal, layout.store]) mkdirSync(directory, { recursive: true });
   for (const file of [layout.identity, path.join(layout.wal, "1.wal")]) writeFileSync(file, "");
@@ -28,7 +28,7 @@ test("the identity moves last, after a sync, so that a crash leaves no data with
   assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
 });
 
-test("a log in the data directory itself takes neither the older copies nor the record of repairs with it", async () => {
+test("quarantine leaves older quarantined data and the repair history in place if --wal-dir is --data-dir", async () => {
   const dataDir = temporaryDirectory();
   const layout = dataLayout({ dataDir, walDir: dataDir });
   for (const directory of [layout.store, `${layout.member}.forked-1`]) mkdirSync(directory, { recursive: true });

@@ -35,7 +35,7 @@ function directoryWithCopies() {
   return { layout, add, keep };
 }
 
-test("the oldest copies go first, whatever the clock did, but never a forked one or the newest damaged one", async () => {
+test("quarantined directories expire in creation order, except diverged ones and the newest corrupt one", async () => {
   const { add, keep } = directoryWithCopies();
   const causes = ["forked", "damaged", "damaged", "moved", "removed", "moved"] as const;
   for (const [at, cause] of causes.entries())
@@ -44,7 +44,7 @@ test("the oldest copies go first, whatever the clock did, but never a forked one
   assert.deepEqual(await keep(0), ["forked-0", "removed-2"]);
 });
 
-test("a copy of an earlier release counts as damaged unless its marks say that it has moved", async () => {
+test("a directory quarantined by an earlier release counts as corrupt unless it is marked as moved", async () => {
   const { add, keep } = directoryWithCopies();
   add("removed-c", { seconds: 1 });
   add("removed-b", { seconds: 2 });
@@ -54,7 +54,7 @@ test("a copy of an earlier release counts as damaged unless its marks say that i
   assert.deepEqual(await keep(0), ["damaged"]);
 });
 
-test("a copy that is incomplete or has another name stays, and the rest of a deletion goes", async () => {
+test("quarantine cleanup keeps incomplete and unrelated directories, and finishes an interrupted deletion", async () => {
   const { layout, add, keep } = directoryWithCopies();
   for (const label of ["mine", "deleting"]) add(label, { cause: "moved" });
   mkdirSync(`${layout.member}.removed-1`);

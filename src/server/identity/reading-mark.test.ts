@@ -5,7 +5,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { beginReading, interruptedReadings } from "./reading-mark.ts";
 
-test("an interrupted reading is noticed at the next start, a finished one is not", () => {
+test("a crash while reading the data files is detected at the next startup", () => {
   const member = temporaryDirectory();
   assert.equal(beginReading({ member }).wasInterrupted, false);
   const second = beginReading({ member });
@@ -16,7 +16,7 @@ test("an interrupted reading is noticed at the next start, a finished one is not
   assert.equal(beginReading({ member }).wasInterrupted, false);
 });
 
-test("the empty mark that a full disk leaves does not count as a crash", () => {
+test("an empty marker file left by a full disk does not count as a crash", () => {
   const member = temporaryDirectory();
   writeFileSync(`${member}/reading`, "");
   assert.equal(beginReading({ member }).wasInterrupted, false);

@@ -18,20 +18,20 @@ function afterThreeRepairs() {
   return layout;
 }
 
-test("three repairs fit into any 24 hours, also if the clock is set back", () => {
+test("the repair limit allows three repairs in any 24 hours, even if the clock is set back", () => {
   const layout = afterThreeRepairs();
   const fits = [3, 23.9, 24, -100].map((hours) => fitsBudget(layout, at(hours, "d"), NODE_FILES));
   assert.deepEqual(fits, [false, false, true, false]);
 });
 
-test("a repair that a crash has interrupted continues, and counts once", () => {
+test("a repair that is resumed after a crash counts once toward the limit", () => {
   const layout = afterThreeRepairs();
   assert.ok(fitsBudget(layout, at(3, "c"), NODE_FILES));
   countRepair(layout, at(3, "c"), NODE_FILES);
   assert.equal(recentRepairs(layout, at(3).atMs, NODE_FILES).length, 3);
 });
 
-test("the file keeps only the last day, and a damaged line counts as a repair", () => {
+test("the repair history keeps only the last day, and counts a corrupt line as a repair", () => {
   const layout = afterThreeRepairs();
   countRepair(layout, at(48, "d"), NODE_FILES);
   assert.equal(readFileSync(layout.repairs, "utf8"), "2026-01-03T00:00:00.000Z d\n");

@@ -19,7 +19,7 @@ function makePipe(t: TestContext): { readonly file: string; readonly reader: num
   return { file, reader };
 }
 
-test("a program gets a line's level and event as fields, and the console shows no event", () => {
+test("forwarded log lines carry the level and event as fields, and the console format omits the event", () => {
   const lines: LogLine[] = [];
   const forward = (line: LogLine): void => void lines.push({ ...line, text: line.text.replace(/^\S+ /, "") });
   const { logger } = openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "console" }, { forward });
@@ -27,7 +27,7 @@ test("a program gets a line's level and event as fields, and the console shows n
   assert.deepEqual(lines, [{ text: "WARN  words to=2", stream: "stderr", level: "warn", event: "transfer-failed" }]);
 });
 
-test("an output that cannot be written does not end the member, and the others go on", {
+test("a failing log output affects neither the member nor the other outputs", {
   skip: !existsSync(FULL) && "needs Linux",
 }, async () => {
   const file = path.join(temporaryDirectory(), "new", "member.log");
@@ -50,7 +50,7 @@ test("each line has the fields of etcd's log, and names the file that wrote it",
   assert.match(line["caller"] ?? "", /^log\.e2e\.test\.ts:\d+$/);
 });
 
-test("others can't read a new access log; a file that exists keeps its mode", async () => {
+test("a new access log is readable only by its owner, and an existing file keeps its mode", async () => {
   const file = path.join(temporaryDirectory(), "access.log");
   const openAccessLog = () => openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "json", accessLog: file });
   openAccessLog();
@@ -60,7 +60,7 @@ test("others can't read a new access log; a file that exists keeps its mode", as
   assert.equal(statSync(file).mode & 0o777, 0o640);
 });
 
-test("a pipe that is full blocks nothing: lines are dropped, counted, and reported when it is read again", async (t) => {
+test("logging to a full pipe does not block: lines are dropped, counted, and reported on recovery", async (t) => {
   const { file, reader } = makePipe(t);
   const log = openLog({ logLevel: "info", logOutputs: [file], logFormat: "json" });
   let lines = 0;
@@ -79,13 +79,13 @@ test("a pipe that is full blocks nothing: lines are dropped, counted, and report
   assert.deepEqual(
     told.slice(0, -1).map(({ line }) => line),
     Array.from({ length: lines - 10 }, (_, at) => at + 1),
-    "the lines before, whole and in order",
+    "the earlier lines are complete and in order",
   );
   assert.equal(told.at(-1)?.["lines"], 10);
   assert.equal(log.droppedLines(), 10);
 });
 
-test("a log file on a disk that hangs holds up neither the process nor its exit", (t) => {
+test("a log file on a hung disk blocks neither the process nor its exit", (t) => {
   const { file } = makePipe(t);
   const { status, stdout, signal } = spawnSync(
     process.execPath,
@@ -98,7 +98,7 @@ test("a log file on a disk that hangs holds up neither the process nor its exit"
 });
 
 for (const logFormat of ["json", "console"] as const) {
-  test(`foreign text can't add a line to the ${logFormat} log, or control a terminal`, async () => {
+  test(`untrusted text cannot inject lines or terminal control codes into the ${logFormat} log`, async () => {
     const file = path.join(temporaryDirectory(), "member.log");
     const log = openLog({ logLevel: "info", logOutputs: [file], logFormat });
     const foreign = "x\n00:00:00.000 FATAL forged\r\u001b[31m\u009b\u2028\u202e";
@@ -114,7 +114,7 @@ function accessEvent(key: string, { isWrite }: { readonly isWrite: boolean }): A
   return { call: "KV/Txn", user: "ann", client: undefined, outcome: "ok", ms: 1, request: { key }, isWrite };
 }
 
-test("a line of several megabytes is written", async () => {
+test("the access log writes a line of several megabytes", async () => {
   const file = path.join(temporaryDirectory(), "access.log");
   const log = openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "json", accessLog: file });
   const key = "k".repeat(3_000_000);
@@ -123,7 +123,7 @@ test("a line of several megabytes is written", async () => {
   assert.ok(JSON.parse(readFileSync(file, "utf8")).request.key === key);
 });
 
-test("while the access log is slow, other lines don't displace those of writes, and lost writes are reported", async () => {
+test("a slow access log gives priority to write requests, and reports those that it drops", async () => {
   const [accessLog = "", memberLog = ""] = ["access.log", "member.log"].map((name) =>
     path.join(temporaryDirectory(), name),
   );

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Registry } from "prom-client";
 import { ClientVersions } from "./client-counts.ts";
 
-test("clients can't create any number of series through the version that they name", async () => {
+test("the cardinality of the client_api_version label is bounded", async () => {
   const registry = new Registry();
   const versions = new ClientVersions(registry);
   for (const named of ["3.5", "3.5", "no version", undefined]) versions.count(named, "unary");

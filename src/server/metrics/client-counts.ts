@@ -41,7 +41,7 @@ export class ClientVersions {
   constructor(registry: Registry) {
     const counter: Counter = new Counter({
       name: "etcd_server_client_requests_total",
-      help: "Calls, by the API version that the client names.",
+      help: "Client requests, by the API version that the client reports.",
       labelNames: ["client_api_version", "type"],
       registers: [registry],
       collect: () => {

@@ -6,17 +6,17 @@ import { Repairs } from "./repairs.ts";
 
 const versions = { server: "3.5.0", cluster: "3.5.0", keelson: "0.0.0" };
 
-test("requests that arrive together share one text, and later ones see new values", async () => {
+test("concurrent metrics scrapes share one result, and later scrapes see new values", async () => {
   const metrics = new MemberMetrics({ versions, droppedLogLines: () => 0, repairs: new Repairs() });
   const first = await metrics.text();
-  assert.equal(await metrics.text(), first, "also when the first one has its answer");
+  assert.equal(await metrics.text(), first, "even if the first scrape has just completed");
   assert.match(first.body, /^keelson_refused_connections_total 0$/m);
   metrics.refusedConnections.inc();
   await turn();
   assert.match((await metrics.text()).body, /^keelson_refused_connections_total 1$/m);
 });
 
-test("a repair that preceded the member is counted, and other kinds begin at 0", async () => {
+test("keelson_repairs_total includes repairs made before the member started, and starts other kinds at 0", async () => {
   const repairs = new Repairs();
   repairs.count("certificate");
   const { body } = await new MemberMetrics({ versions, droppedLogLines: () => 0, repairs }).text();

@@ -117,13 +117,13 @@ const READINGS: readonly Reading[] = [
   [
     "keelson_quota_used_ratio",
     "gauge",
-    "Used share of the quota; writes stop at 1.",
+    "Fraction of the quota in use; writes stop at 1.",
     ({ spaceUsed }) => spaceUsed.quota,
   ],
   [
     "keelson_key_memory_used_ratio",
     "gauge",
-    "Used share of the memory for keys; writes stop at 1.",
+    "Fraction of the key memory limit in use; writes stop at 1.",
     ({ spaceUsed }) => spaceUsed.memory,
   ],
   // etcd's alert rules divide these by the quota to predict when writes stop. etcd's quota applies to the file size,
@@ -179,7 +179,7 @@ const READINGS: readonly Reading[] = [
   [
     "etcd_server_snapshot_apply_in_progress_total",
     "gauge",
-    "1 while the leader's snapshot is installed, otherwise 0.",
+    "1 while the leader's snapshot is being installed, otherwise 0.",
     (sample) => Number(sample.isInstallingSnapshot),
   ],
   ["os_fd_used", "gauge", "Number of open files.", openFiles],
@@ -225,7 +225,7 @@ const LABELLED_READINGS: readonly LabelledReading[] = [
   [
     "etcd_debugging_server_alarms",
     ["server_id", "alarm_type"],
-    "1 for each alarm, with the member that it is about.",
+    "1 for each alarm, labeled with the affected member.",
     ({ alarms }) =>
       alarms.map(({ memberId, type }) => ({ server_id: idText(memberId), alarm_type: type.toUpperCase() })),
   ],
@@ -287,7 +287,7 @@ export class MemberMetrics {
   );
   readonly slowApplies = this.#counter(
     "etcd_server_slow_apply_total",
-    "Event loop turns longer than --warning-apply-duration.",
+    "Event loop iterations longer than --warning-apply-duration.",
   );
   readonly heartbeatFailures = this.#counter(
     "etcd_server_heartbeat_send_failures_total",
@@ -312,7 +312,7 @@ export class MemberMetrics {
     );
     const repaired: Counter = new Counter({
       name: "keelson_repairs_total",
-      help: "Repairs that this process has made without an operator.",
+      help: "Automatic repairs performed by this process.",
       labelNames: ["kind"],
       registers: [this.registry],
       collect() {

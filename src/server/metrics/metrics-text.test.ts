@@ -4,7 +4,7 @@ import { Gauge, Registry } from "prom-client";
 import { metricsText } from "./metrics-text.ts";
 import { countRpcs } from "./rpc-metrics.ts";
 
-test("the text is prom-client's, and the event loop turns while it is written", async () => {
+test("metricsText matches prom-client's output, and yields to the event loop while rendering", async () => {
   const registry = new Registry();
   countRpcs(registry, { extensive: true });
   new Gauge({ name: "odd", help: "Two\nlines.", labelNames: ["file"], registers: [registry] }).set({ file: '"\n' }, 1);

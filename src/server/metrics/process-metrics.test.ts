@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Registry } from "prom-client";
 import { collectProcessMetrics } from "./process-metrics.ts";
 
-test("the lag is how late the probe was since the last scrape, and no probe runs before the first", async (t) => {
+test("event loop lag is measured between scrapes, and its timer starts at the first scrape", async (t) => {
   const probes = new Map<number | undefined, perfHooks.RecordableHistogram>();
   const running = new Set<number | undefined>();
   t.mock.method(perfHooks, "monitorEventLoopDelay", ({ resolution }: { readonly resolution?: number }) => {

@@ -25,7 +25,7 @@ export function collectProcessMetrics(registry: Registry): void {
     p99: () => lagOf(intervals.percentile(99)),
   }).map(([statistic, nanoseconds], at) => {
     const name = `nodejs_eventloop_lag_${statistic}_seconds`;
-    const help = `How late a timer has fired since the last scrape: ${statistic}.`;
+    const help = `Event loop delay since the last scrape: ${statistic}.`;
     registry.removeSingleMetric(name);
     // A scrape spans several event loop iterations, so the first gauge sets all values at once.
     return { gauge: new Gauge({ name, help, registers: [registry], ...(at === 0 && { collect }) }), nanoseconds };

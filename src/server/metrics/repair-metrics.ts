@@ -12,17 +12,17 @@ import { addFileGauge } from "./disk-metrics.ts";
 export function measureRepairs(registry: Registry, layout: DataLayout, waitCause: () => StepState["cause"]): void {
   addFileGauge(registry, {
     name: "keelson_recent_repairs",
-    help: "Replacements of this member for damaged data in the last 24 hours.",
+    help: "Replacements of this member due to data corruption in the last 24 hours.",
     read: () => recentRepairs(layout, Date.now(), NODE_FILES).length,
   });
   addFileGauge(registry, {
     name: "keelson_moved_aside_bytes",
-    help: "Bytes of the directories that were moved aside.",
+    help: "Size of the quarantined data directories in bytes.",
     read: () => movedAsideBytes(layout, NODE_FILES),
   });
   const waiting: Gauge = new Gauge({
     name: "keelson_member_waiting",
-    help: "1 while the member takes no part in its cluster, and waits for this cause.",
+    help: "1 while the member is waiting to participate in its cluster for this reason, otherwise 0.",
     labelNames: ["cause"],
     registers: [registry],
     collect() {

@@ -103,7 +103,7 @@ function measureCompactions(registry: Registry, now: () => number): Record<"bega
   const registers = [registry];
   const last = new Gauge({
     name: "etcd_debugging_mvcc_db_compaction_last",
-    help: "Unix time at which the last compaction ended; 0 after a start.",
+    help: "Unix time at which the last compaction ended; 0 after startup.",
     registers,
   });
   const durations = new Histogram({
@@ -164,13 +164,13 @@ function measureTransfers(registry: Registry, direction: SnapshotTransfer["direc
     labelNames: [label],
     registers: [registry],
   });
-  const inflights = new Gauge(named("inflights_total", `Transfers of the store ${which} in progress.`));
+  const inflights = new Gauge(named("inflights_total", `Snapshot transfers ${which} in progress.`));
   const outcomes = {
-    success: new Counter(named("success", `Complete transfers of the store ${which}.`)),
-    failure: new Counter(named("failures", `Abandoned transfers of the store ${which}.`)),
+    success: new Counter(named("success", `Successful snapshot transfers ${which}.`)),
+    failure: new Counter(named("failures", `Failed snapshot transfers ${which}.`)),
   };
   const durations = new Histogram({
-    ...named("total_duration_seconds", `Duration of complete transfers of the store ${which}.`),
+    ...named("total_duration_seconds", `Duration of successful snapshot transfers ${which}.`),
     buckets: TRANSFER_BUCKETS,
   });
   const since = new Map<string, number>();

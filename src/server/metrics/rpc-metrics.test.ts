@@ -16,7 +16,7 @@ async function scrape(registry: Registry, series: string): Promise<number | unde
   return line === undefined ? undefined : Number(line.split(" ").at(-1));
 }
 
-test("the counters of every method and code begin at zero, and count each call once", async () => {
+test("RPC counters start at zero for every method and code, and count each call once", async () => {
   const registry = new Registry();
   const { started, handled } = countRpcs(registry, { extensive: false });
   const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
@@ -34,7 +34,7 @@ test("the counters of every method and code begin at zero, and count each call o
   assert.equal(await scrape(registry, `grpc_server_handled_total{${unused}}`), 0);
 });
 
-test("durations have etcd's buckets, cumulative, by type and success", async () => {
+test("RPC duration histograms use etcd's cumulative buckets, labeled by type and success", async () => {
   const registry = new Registry();
   const { started, handled } = countRpcs(registry, { extensive: true });
   const range = methodNamed("/etcdserverpb.KV/Range");
@@ -57,7 +57,7 @@ test("durations have etcd's buckets, cumulative, by type and success", async () 
   assert.equal(await scrape(registry, `grpc_server_handling_seconds_bucket{le="0.005",${labels}}`), 2);
 });
 
-test("a defragmentation is seen while it runs, and measured", async () => {
+test("defragmentation sets the in-flight gauge and records its duration", async () => {
   const registry = new Registry();
   const { started, handled } = countRpcs(registry, { extensive: false });
   const defragment = methodNamed("/etcdserverpb.Maintenance/Defragment");

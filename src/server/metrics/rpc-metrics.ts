@@ -133,7 +133,7 @@ function registerMessages(registry: Registry, counts: readonly MethodCounts[]): 
   for (const direction of ["sent", "received"] as const) {
     const counter: Counter = new Counter({
       name: `grpc_server_msg_${direction}_total`,
-      help: `Messages of RPCs ${direction}.`,
+      help: `RPC messages ${direction}.`,
       labelNames: LABELS,
       registers: [registry],
       collect: () => {
@@ -179,7 +179,7 @@ function registerDurations(registry: Registry, counts: ReadonlyMap<string, Metho
   });
   const requests = new FrequentHistogram(registry, {
     name: "etcd_server_request_duration_seconds",
-    help: "Duration of requests that a client's data depends on, by type.",
+    help: "Duration of client requests, by type.",
     buckets: DISK_BUCKETS,
   });
   for (const [path, { labels, succeeded, failed }] of counts) {
@@ -220,7 +220,7 @@ function registerMaintenance(registry: Registry, counts: ReadonlyMap<string, Met
   const defragment = counts.get("/etcdserverpb.Maintenance/Defragment");
   const inflight: Gauge = new Gauge({
     name: "etcd_disk_defrag_inflight",
-    help: "1 while the store is defragmented, otherwise 0.",
+    help: "1 while the store is being defragmented, otherwise 0.",
     registers,
     collect: () => inflight.set(Math.min(1, defragment?.open ?? 0)),
   });

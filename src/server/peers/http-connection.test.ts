@@ -22,7 +22,7 @@ async function bodyFrom(...parts: string[]): Promise<string> {
   return response;
 }
 
-test("Node's server understands several requests on one connection, and is understood", async () => {
+test("HttpConnection exchanges several requests with a node:http server on one connection", async () => {
   const [client, accepted] = duplexPair();
   const server = http.createServer(async (request, response) => {
     const echo = `${request.method} ${request.url} ${request.headers.authorization} ${await text(request)}`;
@@ -40,7 +40,7 @@ test("Node's server understands several requests on one connection, and is under
   accepted.destroy();
 });
 
-test("a response may be split anywhere, and one that is cut short is never accepted", async () => {
+test("HttpConnection reads a response that is split at any byte, and rejects a truncated response", async () => {
   const responses = [
     `${CHUNKED}2;x=y\r\nhe\r\n3\r\nllo\r\n0\r\nTrailer: 1\r\n\r\n`,
     "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello",
@@ -52,11 +52,11 @@ test("a response may be split anywhere, and one that is cut short is never accep
     }
 });
 
-test("a body without a length ends with its connection", async () => {
+test("HttpConnection reads a body without Content-Length until the connection closes", async () => {
   assert.equal(await bodyFrom("HTTP/1.0 200 OK\r\n\r\nhel", "lo"), "hello");
 });
 
-test("malformed and endless responses are refused", async () => {
+test("HttpConnection rejects malformed and oversized responses", async () => {
   const malformed = [
     "SSH-2.0\r\n\r\n",
     "HTTP/1.1 200 OK\r\nno colon\r\n\r\n",
@@ -65,6 +65,6 @@ test("malformed and endless responses are refused", async () => {
     `${CHUNKED}1\r\nab\r\n`,
     "x".repeat(20_000),
   ];
-  for (const response of malformed) assert.equal(await bodyFrom(response), "error: its answer isn't valid HTTP");
+  for (const response of malformed) assert.equal(await bodyFrom(response), "error: the response is not valid HTTP");
   assert.equal(await bodyFrom("HTTP/1.0 200 OK\r\n\r\n", "x".repeat(5e6)), "error: the response is too long");
 });

@@ -134,5 +134,5 @@ function match(pattern: RegExp, text: string): string {
 }
 
 function malformed(): Error {
-  return new Error("its answer isn't valid HTTP");
+  return new Error("the response is not valid HTTP");
 }

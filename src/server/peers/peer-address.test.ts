@@ -6,7 +6,7 @@ const NAMES: Readonly<Record<string, readonly string[]>> = { "db-1": ["10.0.0.1"
 const resolve = (host: string) => Promise.resolve(NAMES[host] ?? (/^[\d.:a-f]+$/.test(host) ? [host] : []));
 const same = (some: string, others: string) => areSameAddresses(some.split(" "), others.split(" "), { resolve });
 
-test("peer URLs are compared as addresses, not as texts", async () => {
+test("peer URLs are compared by resolved address", async () => {
   assert.ok(await same("http://[0:0:0:0:0:0:0:1]:2380", "http://[::1]:2380"));
   assert.ok(await same("http://DB-1:2380", "http://db-1:2380"));
   assert.ok(await same("http://db-1:2380", "http://10.0.0.1:2380"));
@@ -18,19 +18,19 @@ test("peer URLs are compared as addresses, not as texts", async () => {
   assert.ok(!(await same("http://unknown:2380", "http://not-known:2380")));
 });
 
-test("Unix sockets are compared as texts", async () => {
+test("Unix socket peer URLs are compared as strings", async () => {
   assert.ok(await same("unix://a.sock", "unix://a.sock"));
   assert.ok(!(await same("unix://a.sock", "unix://b.sock")));
   assert.ok(!(await same("unix://127.0.0.1:2100300003", "unix://127.0.0.1:2100300004")));
   assert.ok(await same("unix://a:2100300003 http://db-1:2380", "unix://a:2100300003 http://10.0.0.1:2380"));
 });
 
-test("so are hosts that the flags allow, and browsers don't", async () => {
+test("peer URLs that the URL class rejects are compared as strings", async () => {
   assert.ok(await same("http://db.1:2380", "http://db.1:2380"));
   assert.ok(!(await same("http://db.1:2380", "http://db.2:2380")));
 });
 
-test("URLs with and without TLS differ", async () => {
+test("http:// and https:// peer URLs are never equal", async () => {
   assert.equal(
     await areSameAddresses(["http://a:1"], ["https://a:1"], { resolve: () => Promise.resolve(["10.0.0.1"]) }),
     false,

@@ -44,15 +44,15 @@ async function listen(
 const ask = (url: string, secret: ClusterSecret | undefined): Promise<readonly RemoteMember[]> =>
   askBy({ sockets: TCP_SOCKETS, secret: () => secret })([url]);
 
-test("a member that shares a secret answers and trusts only callers that know it", async (t) => {
+test("with a peer secret, both sides of a peer HTTP request must authenticate", async (t) => {
   const refusals: string[] = [];
   const [guarded, open] = [await listen(t, secretOf("a"), { refusals }), await listen(t, undefined)];
   assert.deepEqual(await ask(guarded, secretOf("a")), [self]);
   assert.deepEqual(await ask(guarded, secretOf("b")), []);
   assert.deepEqual(await ask(guarded, undefined), []);
   assert.deepEqual(refusals, [
-    "its --peer-secret-file has another secret",
-    "it doesn't know the secret of the members: set --peer-secret-file there",
+    "its --peer-secret-file has a different secret",
+    "the peer did not authenticate with the shared secret: set --peer-secret-file there",
   ]);
   assert.deepEqual(await ask(open, secretOf("a")), []);
   const response = await fetch(`${guarded}/members`);
@@ -60,7 +60,7 @@ test("a member that shares a secret answers and trusts only callers that know it
   assert.equal(await response.text(), "the members share a secret: set --peer-secret-file\n");
 });
 
-test("while a cluster moves to a secret, all members answer each other", async (t) => {
+test("peer HTTP requests succeed in both directions while a peer secret is being rolled out", async (t) => {
   const [moving, moved] = [await listen(t, secretOf("a", false)), await listen(t, secretOf("a"))];
   assert.deepEqual(await ask(moving, undefined), [self]);
   assert.deepEqual(await ask(moving, secretOf("a")), [self]);
@@ -68,7 +68,7 @@ test("while a cluster moves to a secret, all members answer each other", async (
   assert.deepEqual(await ask(await listen(t, undefined), secretOf("a", false)), [self]);
 });
 
-test("the leader transfers leadership for a member, but not for a web page", async (t) => {
+test("POST /leader transfers leadership for a peer, but rejects browsers", async (t) => {
   const targets: bigint[] = [];
   const [guarded, open] = [await listen(t, secretOf("a"), { targets }), await listen(t, undefined, { targets })];
   const access = (secret?: ClusterSecret) => ({ sockets: TCP_SOCKETS, secret: () => secret });
@@ -81,7 +81,7 @@ test("the leader transfers leadership for a member, but not for a web page", asy
   assert.deepEqual(targets, [5n, 7n]);
 });
 
-test("a comment gets the list of members only while no newcomer could find its place there", async (t) => {
+test("a legacy comment line of the secret file authorizes GET /members only if no member could join", async (t) => {
   const commented = (secret: string) =>
     new ClusterSecret([secret], { isRequired: true, legacy: ["# comment", secret] });
   const started = { id: 2n, name: "a", peerUrls: [], clientUrls: ["http://127.0.0.1:1"], isLearner: false };

@@ -24,10 +24,11 @@ import { MEMBERS_PATH, type RemoteMember, withDecimalIds } from "./remote-cluste
 const HEADERS_MS_MAX = 20_000;
 const BODY_BYTES_MAX = 16_384;
 const NOT_AUTHORIZED = "joining needs the secret of --peer-secret-file, or a certificate from --peer-trusted-ca-file";
-const NO_SECRET = "it doesn't know the secret of the members: set --peer-secret-file there";
-const OTHER_SECRET = "its --peer-secret-file has another secret";
+const NO_SECRET = "the peer did not authenticate with the shared secret: set --peer-secret-file there";
+const OTHER_SECRET = "its --peer-secret-file has a different secret";
 const ONLY_COMMENT =
-  "it proves only a # line of --peer-secret-file, which admits no new member: give it the secret, without that line";
+  "the peer authenticated only with a comment line (#) of --peer-secret-file, which is not sufficient to join: " +
+  "give it the secret without that line";
 
 /** An admitted request. */
 interface Admitted {
@@ -172,7 +173,7 @@ const AUTO_POSTS = new Map<string | undefined, (body: string, auto: AutoHandlers
 
 async function replyTo({ method, url, headers, socket }: IncomingMessage, exchange: Exchange): Promise<Reply> {
   const { self, auto, body, answerGet, answerPost } = exchange;
-  if (headers.origin !== undefined) return { status: 403, text: "not for web pages" };
+  if (headers.origin !== undefined) return { status: 403, text: "the peer port does not accept browser requests" };
   if (exchange.isByComment === true && couldAdmit(url, self())) {
     exchange.refused(socket.remoteAddress ?? "", ONLY_COMMENT);
     return { status: 403, text: ONLY_COMMENT };

@@ -88,7 +88,7 @@ async function exchange(
   const textOf = ({ status, body: text }: HttpResponse): string | undefined => {
     if (status === 200) return text.toString();
     if (status === 401 || status === 403)
-      refused?.(address.host, `it refuses: ${printable(text.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
+      refused?.(address.host, `request rejected: ${printable(text.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
     return undefined;
   };
   if (known === undefined) return textOf(await get());

@@ -46,14 +46,14 @@ async function listen(t: TestContext, state: "auto" | "new", announced: (announc
   return { peers, url };
 }
 
-test("a member that is still looking for its cluster hears announcements", async (t) => {
+test("a member receives announcements while it is still searching for its cluster", async (t) => {
   const heard: string[] = [];
   const { url } = await listen(t, "auto", ({ name }) => heard.push(name));
   await announce({ peerUrls: [url] }, { name: "b", peerUrls: ["http://127.0.0.1:1"], to: "a" }, ACCESS);
   assert.deepEqual(heard, ["b"]);
 });
 
-test("a member accepts a peer of its own epoch, and refuses one that was left behind in the former", async (t) => {
+test("a member accepts a peer from its own epoch, and rejects a peer from an earlier epoch", async (t) => {
   const { peers, url } = await listen(t, "new");
   const members = () => [1n, 2n].map((id) => ({ id, peerUrls: [] }));
   const replica = { members, clusterVersion: 1, wasRemoved: () => false };

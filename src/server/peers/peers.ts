@@ -133,7 +133,7 @@ export class Peers implements MemberPeers {
       onChange: () => peers?.membersChanged(),
     });
     const refusals = new RefusalLog(
-      (address, reason) => log.warn({ address, reason }, "refused to tell a caller the members of the cluster"),
+      (address, reason) => log.warn({ address, reason }, "rejected an unauthorized HTTP request on the peer port"),
       runtime.clock,
     );
     let peers: Peers | undefined;
@@ -370,7 +370,7 @@ function autoHandlers(self: LocalMember, access: Access): GuardOptions["auto"] {
       }
       // There is no listener if the member hasn't started, or has stopped during the address check.
       const outcome = await self.listener?.admit(request);
-      return outcome ?? { type: "refused", reason: "it is starting" };
+      return outcome ?? { type: "refused", reason: "the member is still starting" };
     },
     announced(announcement) {
       if (self.phase.type === "searching") self.phase.newcomer.announced(announcement);

@@ -10,20 +10,20 @@ import { askBy, MEMBERS_PATH, withDecimalIds } from "./remote-cluster.ts";
 /** Ports that `fetch` blocks, as browsers do. */
 const REFUSED_PORTS = [10_080, 6000, 6566, 6667];
 
-test("a member is asked whatever its port is", async (t) => {
+test("peer requests work on ports that fetch blocks", async (t) => {
   const self = { clusterId: 1n, memberId: 2n, isBlank: false, members: [] };
   const server = http.createServer((request, response) => {
     response.end(request.url === MEMBERS_PATH ? withDecimalIds(self) : "");
   });
   t.after(() => server.close());
   const port = await firstFree(server, REFUSED_PORTS);
-  await assert.rejects(fetch(`http://127.0.0.1:${port}/`), "otherwise this shows nothing");
+  await assert.rejects(fetch(`http://127.0.0.1:${port}/`), "the test requires a port that fetch blocks");
   assert.deepEqual(await askBy({ sockets: TCP_SOCKETS, secret: () => undefined })([`http://127.0.0.1:${port}`]), [
     self,
   ]);
 });
 
-test("a request times out also while it is still connecting, as to a machine that has vanished", async () => {
+test("a peer request times out while it is still connecting", async () => {
   const connecting = new net.Socket();
   const access = { sockets: { ...TCP_SOCKETS, connect: () => connecting }, secret: () => undefined };
   assert.equal(await ask({ host: "127.0.0.1", port: 1 }, MEMBERS_PATH, { ...access, timeoutMs: 10 }), undefined);

@@ -124,7 +124,7 @@ export function askMemberBy(
   ask: AskPeers,
 ): (member: Pick<ClusterMember, "peerUrls">) => Promise<RemoteMember | undefined> {
   return async ({ peerUrls }) => {
-    const answers = peerUrls.map(async (url) => (await ask([url]))[0] ?? Promise.reject(new Error("no answer")));
+    const answers = peerUrls.map(async (url) => (await ask([url]))[0] ?? Promise.reject(new Error("no response")));
     return await Promise.any(answers).catch(() => undefined);
   };
 }

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { Listeners } from "./listeners.ts";
 
-test("connections beyond what the open files allow are closed and reported, and room is given again", async () => {
+test("connections above the limit are closed and reported, and accepted again once the count drops", async () => {
   const endpoint = { url: "http://127.0.0.1:0", host: "127.0.0.1", port: 0 };
   const listeners = await Listeners.open([endpoint], "listen-client-urls", { connectionsMax: 2 });
   const refusals: boolean[] = [];
@@ -24,7 +24,7 @@ test("connections beyond what the open files allow are closed and reported, and 
     await once(refused, "close");
     assert.equal(refused.bytesRead, 0);
   }
-  assert.deepEqual(refusals, [true, false], "the first one makes a line in the log");
+  assert.deepEqual(refusals, [true, false], "only the first refusal is logged");
   served[0].destroy();
   let next: net.Socket;
   do {
@@ -45,7 +45,7 @@ test("connections wait until the member accepts them", async () => {
   listeners.close();
 });
 
-test("a Unix socket replaces one that a killed process left, but none in use, and no other file", async () => {
+test("listening on a Unix socket replaces a stale socket, but not a live socket or a regular file", async () => {
   const directory = temporaryDirectory();
   const socketFile = path.join(directory, "left.sock");
   await leaveSocket(socketFile);
@@ -53,7 +53,7 @@ test("a Unix socket replaces one that a killed process left, but none in use, an
   const listeners = await Listeners.open([endpoint], "listen-client-urls");
   listeners.accept((socket) => socket.write("hello"));
   await once(net.connect(socketFile), "data");
-  const inUse = /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is no socket, or one in use/;
+  const inUse = /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is either not a socket or in use/;
   await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
   await once(net.connect(socketFile), "data");
   listeners.close();

@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: "this machine does not have that address",
 };
 
-const SOCKET_IN_USE = "the file exists, and is no socket, or one in use by another process";
+const SOCKET_IN_USE = "the file exists, and is either not a socket or in use by another process";
 
 /** etcd's wording. */
 const noCertificate = (flag: FlagName): string =>

@@ -47,13 +47,13 @@ test("a store that an earlier release filled in a container of 256 MiB still ope
 });
 
 for (const limit of LIMITS) {
-  test(`too little ${limit} is refused, with the lowest figure that is accepted`, () => {
+  test(`an insufficient ${limit} limit is rejected, and the error states the exact minimum`, () => {
     const bytes = neededBytes(refusalUnder({ ...AMPLE, [limit]: 32 * MIB }) ?? "accepted");
     assert.equal(refusalUnder({ ...AMPLE, [limit]: bytes }), undefined);
     assert.notEqual(refusalUnder({ ...AMPLE, [limit]: bytes - MIB }), undefined);
   });
 
-  test(`with the ${limit} that a refused store asks for, it opens and accepts writes`, () => {
+  test(`the ${limit} limit suggested for an oversized store is enough to open it and accept writes`, () => {
     const memoryBytes = 1000 * MIB;
     const error = new StoreTooLargeError({ memoryBytes, capacityBytes: 0 });
     const bytes = neededBytes(explainTooLarge(error, { ...AMPLE, [limit]: 1024 * MIB }));
@@ -62,7 +62,7 @@ for (const limit of LIMITS) {
   });
 }
 
-test("a limited address space lowers the quota, and the warning names the limit that doesn't", () => {
+test("an address space limit lowers the quota, and the warning states the limit that the full quota needs", () => {
   const fitted = fitToLimits(config, { ...AMPLE, addressSpace: 8192 * MIB });
   assert.equal(fitted.config.quotaBytes, 512 * MIB);
   const addressSpace = Number(/needs (\d+) MiB/.exec(fitted.warnings.join())?.[1]) * MIB;

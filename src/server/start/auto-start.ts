@@ -44,23 +44,30 @@ const UNKNOWN_ID = 0n;
 
 const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
   silent:
-    "no answer from peers that may have data. A new cluster begins only when all members of --initial-cluster run, with the same secret or CA",
+    "no response from peers that may have data. A new cluster is bootstrapped only when all members of " +
+    "--initial-cluster are running with the same secret or CA",
   "two-clusters":
-    "the peers belong to different clusters. Stop the members of the wrong one, or correct --initial-cluster",
+    "the peers belong to different clusters. Stop the members of the wrong cluster, or correct --initial-cluster",
   "other-token":
     "the peers belong to a cluster with another --initial-cluster-token. To join it, give this member that token. For a separate cluster, correct --initial-cluster",
   "other-epoch":
-    "the peers belong to another cluster than this member's data, or were forced or moved without it. To join them, restart this member with an empty data directory. Otherwise stop them, or correct --initial-cluster",
+    "the peers belong to a different cluster than this member's data, or used --force-new-cluster or changed their " +
+    "addresses without this member. To join them, restart this member with an empty data directory. " +
+    "Otherwise stop them, or correct --initial-cluster",
   moved:
-    "the directory may be a copy, so it waits for a leader, or until all voters have moved and answer. If it is the member's only directory, start it once with --initial-cluster-state=existing, and run keelson member update. If it is a copy for a separate cluster, add --force-new-cluster",
+    "the directory may be a copy, so this member waits for a leader, or for all voters to respond at new addresses. " +
+    "If this is the member's only directory, start it once with --initial-cluster-state=existing, and run " +
+    "keelson member update. If it is a copy for a separate cluster, add --force-new-cluster",
   "no-leader":
-    'the cluster has no leader that this member can reach, so it cannot join. Start the other members. If a majority is lost for good, see "Recover without a majority" in docs/operate/backup.md',
+    'the cluster has no leader that this member can reach, so it cannot join. Start the other members. If a majority is permanently lost, see "Recover without a majority" in docs/operate/backup.md',
   "leader-without-auto":
     "the leader does not run with --initial-cluster-state=auto. Restart it with that flag, or use keelson member add and --initial-cluster-state=existing",
   "no-cluster":
-    "no peer has a cluster to join. Only members of --initial-cluster begin a new one, and only with empty data directories",
+    "no peer has a cluster to join. Only members of --initial-cluster can bootstrap a new cluster, and " +
+    "only with empty data directories",
   unconfirmed:
-    "all peers are empty, but have not confirmed the members of the new cluster. They need the same --initial-cluster, each URL leading to another process, and must all reach each other",
+    "all peers are empty, but have not confirmed the members of the new cluster. They must have the same " +
+    "--initial-cluster, with a separate process at each URL, and must be able to reach each other",
 };
 
 /** The default fields of the identity in a new data directory. */
@@ -189,7 +196,7 @@ export class AutoStart {
     const layout = dataLayout(this.#config);
     const { problem } = this.#former ?? {};
     if (problem !== undefined)
-      options.log.warn({ problem }, "this member does not vote until its peers have decided about its data");
+      options.log.warn({ problem }, "this member does not vote until the cluster has determined whether to replace it");
     const origins = new Map<bigint, ClusterOrigin>();
     const ports = { files, clock: this.#ports.runtime.clock, log: options.log };
     const replacement = this.#former === undefined ? undefined : new Replacement(this.#config, this.#former, ports);
@@ -278,10 +285,10 @@ export class AutoStart {
       refused: (leader, refusal) => {
         if (refusal === undefined) {
           options.undecided?.("unanswered", this.report);
-          reportWait([leader], { advice: "the leader did not answer the request to join" });
+          reportWait([leader], { advice: "the leader did not respond to the join request" });
           return;
         }
-        const advice = `the leader refuses: ${refusal.reason}`;
+        const advice = `the leader rejected the join request: ${refusal.reason}`;
         if (refusal.isSurplus) {
           options.undecided?.("surplus", this.report);
           reportWait([leader], { cause: "surplus", advice, step: "it was removed, and its cluster has enough voters" });
@@ -296,12 +303,12 @@ export class AutoStart {
   /** Records that a moved member continues at its new address, with its id and its data. */
   #resume(resumption: Resumption, { log, repaired }: RunOptions): Identified {
     const record = this.#former?.record;
-    assert(record !== undefined, "only a member with an identity has moved");
+    assert(record !== undefined, "only a member with an identity can change its peer URLs");
     record.resumed(resumption, this.#config.initialAdvertisePeerUrls);
     if (resumption.relocation === undefined) {
       log.info("the cluster has recorded the new peer URLs of this member");
     } else {
-      log.warn("all voters have moved; continuing at the new peer URLs, apart from any member at the old ones");
+      log.warn("all voters have moved; continuing at the new peer URLs, isolated from any members at the old URLs");
       repaired?.("addresses");
     }
     return { record, start: "restart" };
@@ -315,13 +322,13 @@ interface WaitReason extends Partial<Pick<Wait, "cause" | "step">> {
 /** Describes a wait for `peers`. `problem` says what is wrong with the member's old data, if anything. */
 function describeWait(peers: readonly Peer[], { cause, step, advice }: WaitReason, problem: string | undefined): Wait {
   const names = peers.map(({ name }) => name || "a peer").join(", ");
-  const defaultStep = peers.length > 0 ? `it has no cluster yet, and waits for ${names}` : "it has no cluster yet";
+  const defaultStep = peers.length > 0 ? `it has no cluster yet, and is waiting for ${names}` : "it has no cluster yet";
   const explanation = problem === undefined ? advice : `${problem}; ${advice}`;
   return {
     cause,
     step: step ?? defaultStep,
     peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
-    message: `waiting to begin or join a cluster: ${explanation}`,
+    message: `waiting to bootstrap or join a cluster: ${explanation}`,
   };
 }
 

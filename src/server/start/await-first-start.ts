@@ -96,7 +96,7 @@ export async function awaitFirstStart(
 /** Describes the wait for health probes and clients. */
 function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): string {
   const names = awaited.map(({ id, name }) => (foreign.has(id) ? `${name} (of another cluster)` : name));
-  return `its data directory is empty, and it waits for ${names.join(", ")} of --initial-cluster`;
+  return `its data directory is empty, and it is waiting for ${names.join(", ")} of --initial-cluster`;
 }
 
 /** Describes the wait for `members`. `foreign` maps each peer that belongs to another cluster to that cluster's id. */
@@ -111,7 +111,7 @@ function waitFor(members: readonly FirstMember[], foreign: ReadonlyMap<bigint, b
     peers: members.map(describe).join(","),
     message:
       foreign.size === 0
-        ? "the data directory is empty: waiting for other members of --initial-cluster to say whether the cluster is new"
-        : "members of --initial-cluster belong to another cluster. To join it, run keelson member add, then start with --initial-cluster-state=existing. To begin a new cluster, restart them with empty data directories and the same --initial-cluster and token, or stop them and restart this member",
+        ? "the data directory is empty: waiting for other members of --initial-cluster to confirm that the cluster is new"
+        : "members of --initial-cluster belong to another cluster. To join it, run keelson member add, then start with --initial-cluster-state=existing. To bootstrap a new cluster, restart them with empty data directories and the same --initial-cluster and token, or stop them and restart this member",
   };
 }

@@ -31,7 +31,7 @@ function clusterWith(own: { clientUrls: string[] } | undefined): RemoteMember {
   return { clusterId, members };
 }
 
-test("a first member takes the ids of etcd", async () => {
+test("an initial member derives the same member and cluster IDs as etcd", async () => {
   const identity = await bootstrap(config(temporaryDirectory()), ask());
   assert.deepEqual([identity.memberId, identity.clusterId], [ids[0], clusterId]);
   assert.deepEqual(
@@ -40,15 +40,15 @@ test("a first member takes the ids of etcd", async () => {
   );
 });
 
-test("the initial cluster has this member with its URLs", async () => {
+test("--initial-cluster must list this member with its advertised peer URLs", async () => {
   const directory = temporaryDirectory();
   const renamed = config(directory, "--name=c");
-  await assert.rejects(bootstrap(renamed, ask()), /lists the members a, b; add this one, --name "c"/);
+  await assert.rejects(bootstrap(renamed, ask()), /lists the members a, b; add this member, whose --name is "c"/);
   const moved = config(directory, "--initial-advertise-peer-urls=http://127.0.0.1:9");
   await assert.rejects(bootstrap(moved, ask()), /they must be equal/);
 });
 
-test("a backup is not restored for a member that its cluster knows already", () => {
+test("restore is rejected for a member that has already started in its cluster, or was removed", () => {
   const identity = firstIdentity(config("unused"));
   const requireNew = (own?: { clientUrls: string[] }) => requireNeverStarted(identity, clusterWith(own));
   assert.throws(() => requireNew({ clientUrls: ["http://127.0.0.1:1"] }), /has already been bootstrapped in cluster/);
@@ -56,7 +56,7 @@ test("a backup is not restored for a member that its cluster knows already", () 
   requireNew({ clientUrls: [] });
 });
 
-test("a first member without data joins those that were restored from a backup", async () => {
+test("an initial member without data joins peers that were restored from a backup", async () => {
   const backup = "ab".repeat(32);
   const origin = { clusterId: deriveClusterId(ids, backup), backup, memberId: ids[1], isBlank: true };
   const options = { log: pino({ enabled: false }), onWaiting: () => undefined };
@@ -68,7 +68,7 @@ test("a first member without data joins those that were restored from a backup",
   await assert.rejects(begin({ clientUrls: ["http://127.0.0.1:1"] }), /has already been bootstrapped/);
 });
 
-test("a first member without data reports that the others belong to another cluster", async () => {
+test("an initial member without data reports that its peers belong to another cluster", async () => {
   const { promise: line, resolve } = Promise.withResolvers<string>();
   const other = { clusterId: 0xabcn, memberId: ids[1], isBlank: false, members: [] };
   let isDone = false;
@@ -82,7 +82,7 @@ test("a first member without data reports that the others belong to another clus
   await begun;
 });
 
-test("a blank majority waits for a member of another cluster, even if that falls silent, until it is blank too", async () => {
+test("bootstrap waits until a peer from another cluster is empty, even if that peer stops responding", async () => {
   const three = config("unused", `--initial-cluster=a=${A},b=${B},c=http://127.0.0.1:1003`);
   const blank = (memberId: bigint): RemoteMember => ({
     clusterId: firstIdentity(three).clusterId,
@@ -98,10 +98,10 @@ test("a blank majority waits for a member of another cluster, even if that falls
     { ask: async ({ id, name }) => (name === "c" && answersOfC.length > 0 ? answersOfC.shift() : blank(id)) },
   );
   assert.equal(answersOfC.length, 0);
-  assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
+  assert.match(steps.at(-1) ?? "", /waiting for c \(of another cluster\) of --initial-cluster$/);
 });
 
-test("a blank majority doesn't begin before a slow member has answered that it knows this one", async () => {
+test("an empty majority does not bootstrap before a slow peer reports that this member has run before", async () => {
   const three = config("unused", `--initial-cluster=a=${A},b=${B},c=http://127.0.0.1:1003`);
   const { clusterId, memberId } = firstIdentity(three);
   const published = { id: memberId, name: "a", peerUrls: [A], clientUrls: ["http://127.0.0.1:1"], isLearner: false };
@@ -114,7 +114,7 @@ test("a blank majority doesn't begin before a slow member has answered that it k
   await assert.rejects(started, /has already been bootstrapped/);
 });
 
-test("a member that joins retries if its first requests get no answer", async () => {
+test("a joining member retries if its first requests get no response", async () => {
   const directory = temporaryDirectory();
   const cluster = clusterWith({ clientUrls: [] });
   const rounds = [[], [], [], [cluster]];
@@ -123,10 +123,10 @@ test("a member that joins retries if its first requests get no answer", async ()
   assert.equal(identity.clusterId, cluster.clusterId);
 });
 
-test("a member that joins takes its ids from the cluster", async () => {
+test("a joining member takes its member and cluster IDs from the cluster", async () => {
   const directory = temporaryDirectory();
   const joining = config(directory, "--initial-cluster-state=existing");
-  await assert.rejects(bootstrap(joining, ask()), /cannot fetch cluster info from peer urls: no answer from .*1002;/);
+  await assert.rejects(bootstrap(joining, ask()), /cannot fetch cluster info from peer urls: no response from .*1002;/);
   await assert.rejects(bootstrap(joining, ask(clusterWith(undefined))), /has no member with the peer URLs/);
   await assert.rejects(
     bootstrap(joining, ask(clusterWith({ clientUrls: ["http://127.0.0.1:1"] }))),
@@ -134,7 +134,7 @@ test("a member that joins takes its ids from the cluster", async () => {
   );
   const lagging = clusterWith({ clientUrls: [] });
   const published = bootstrap(joining, ask(lagging, clusterWith({ clientUrls: ["http://127.0.0.1:1"] })));
-  await assert.rejects(published, /has already been bootstrapped/, "one that knows more is believed");
+  await assert.rejects(published, /has already been bootstrapped/, "the more up-to-date response wins");
   const remote = { clusterId: 7n, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }] };
   const identity = await bootstrap(joining, ask(remote));
   const foundMembers = [{ id: 9n, name: "", peerUrls: [A], clientUrls: [] }];
@@ -149,7 +149,7 @@ test("a member that joins takes its ids from the cluster", async () => {
   });
 });
 
-test("a directory that is not ours is refused in one line", async () => {
+test("bootstrap rejects a directory with etcd data or with files but no identity", async () => {
   const directory = temporaryDirectory();
   mkdirSync(path.join(directory, "etcd", "member", "snap"), { recursive: true });
   await assert.rejects(bootstrap(config(path.join(directory, "etcd")), ask()), /contains etcd data/);

@@ -36,7 +36,7 @@ function ownEntry({ name, initialCluster }: StartConfig): InitialMember {
   const own = initialCluster.find((member) => member.name === name);
   if (own !== undefined) return own;
   const names = initialCluster.map((member) => member.name).join(", ");
-  throw new ServerConfigError(`--initial-cluster lists the members ${names}; add this one, --name "${name}"`);
+  throw new ServerConfigError(`--initial-cluster lists the members ${names}; add this member, whose --name is "${name}"`);
 }
 
 /** Checks that this member is in the initial cluster, with the URLs that it advertises. Throws ServerConfigError. */
@@ -58,7 +58,7 @@ export async function requireOwnSeed(config: StartConfig, resolve: Resolve | und
   const other = initialCluster.find((seed) => seed.name !== name && seed.peerUrls.some((url) => own.includes(url)));
   if (other !== undefined)
     throw new ServerConfigError(
-      `--initial-cluster has this member's peer URL for "${other.name}", but --name is "${name}"; correct --name or --initial-advertise-peer-urls`,
+      `--initial-cluster assigns this member's peer URL to "${other.name}", but --name is "${name}"; correct --name or --initial-advertise-peer-urls`,
     );
   if (initialCluster.some((seed) => seed.name === name)) await requireSelf(config, resolve);
 }
@@ -120,7 +120,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
   const [first] = answers;
   if (first === undefined)
     throw new ServerConfigError(
-      `cannot fetch cluster info from peer urls: no answer from ${others.join(", ")}; with --initial-cluster-state=existing, at least one other member must be running`,
+      `cannot fetch cluster info from peer urls: no response from ${others.join(", ")}; with --initial-cluster-state=existing, at least one other member must be running`,
     );
   const found = (await Promise.all(answers.map((remote) => findSelf(remote, own, resolve)))).flat();
   // An entry with client URLs shows that this member has run before. Prefer it, because a lagging peer may not know

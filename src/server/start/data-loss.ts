@@ -20,7 +20,7 @@ export function dataLossError({ memberId, clusterId }: Ids, state: "published" |
   return new DataLossError(
     state === "removed"
       ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`
-      : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it no longer knows its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
+      : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it has lost its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
   );
 }
 

@@ -5,9 +5,9 @@ import type { Doubt } from "../identity/index.ts";
 
 export const DOUBTS: Readonly<Record<Doubt, string>> = {
   "rolled-back": "the log lacks entries that this member has acknowledged",
-  corrupt: "the CORRUPT alarm names this member",
-  forked: "a leader has contradicted this member's committed log",
-  copy: "another process has answered under this member's id",
+  corrupt: "a CORRUPT alarm is active for this member",
+  forked: "this member's committed entries conflict with a leader's log",
+  copy: "another process has responded with this member's ID",
 };
 
 /** Logs a warning for each safety mark that the operator has overridden. `cause` is the flag that overrode them. */
@@ -15,6 +15,6 @@ export function warnOfOverrides(log: EventLog, doubts: readonly Doubt[], cause: 
   for (const mark of doubts)
     log.warn(
       { mark },
-      `${cause} overrides a safety mark in identity.json: ${DOUBTS[mark]}. The member votes and serves again, so acknowledged writes can be lost. If that is not intended, replace the member`,
+      `${cause} overrides a safety flag in identity.json: ${DOUBTS[mark]}. The member votes and serves again, so acknowledged writes can be lost. If that is not intended, replace the member`,
     );
 }

@@ -54,7 +54,7 @@ function orders(ids: readonly number[]): readonly (readonly number[])[] {
   return ids.flatMap((id) => orders(ids.filter((other) => other !== id)).map((rest) => [id, ...rest]));
 }
 
-test("a new cluster begins in any order of starts, with any of its members of the first release, as soon as a majority runs", () => {
+test("a cluster bootstraps once a majority runs, in any startup order and with any mix of releases", () => {
   for (const size of [1, 2, 3, 4, 5]) {
     const everyone = Array.from({ length: size }, (_, at) => at);
     for (let oldOnes = 0; oldOnes < 2 ** size; oldOnes++) {
@@ -76,7 +76,7 @@ test("a new cluster begins in any order of starts, with any of its members of th
   }
 });
 
-test("a member that lost its data never begins while a member that knows of it answers, and waits while none does", () => {
+test("a member that lost its data is rejected if a peer knows it, and waits if no peer responds", () => {
   for (const other of ["off", "published"] as const) {
     for (const isOld of [false, true]) {
       const wiped: Process = { id: 1n, isOld: false, state: "published" };
@@ -96,25 +96,25 @@ function verdictAfter(answer: Partial<RemoteMember>, { hasForeign = false } = {}
 
 const member = (id: bigint, ...clientUrls: string[]) => ({ id, name: "", peerUrls: [], clientUrls, isLearner: false });
 
-test("only a member that has caught up can say that an id was never published, or was removed", () => {
+test("only an up-to-date peer can confirm that a member ID is unused or was removed", () => {
   assert.equal(verdictAfter({ members: [member(1n), member(2n, "http://b")] }), "begin");
   assert.equal(verdictAfter({ members: [member(2n, "http://b")] }), "removed");
   assert.notEqual(verdictAfter({ members: [member(1n), member(2n)] }), "begin");
   assert.notEqual(verdictAfter({ members: [] }), "removed");
 });
 
-test("a member that replaced a first one, at its address, knows which ids were used", () => {
+test("a member that replaced an initial member at the same address can confirm which IDs were used", () => {
   assert.equal(verdictAfter({ memberId: 9n, members: [member(1n, "http://a"), member(9n, "http://b")] }), "published");
   assert.equal(verdictAfter({ memberId: 9n, members: [member(1n), member(9n, "http://b")] }), "begin");
   assert.equal(verdictAfter({ memberId: 9n, members: [member(9n, "http://b")] }), "removed");
 });
 
-test("an answer of the member itself, behind the address of another one, counts for nothing", () => {
+test("bootstrap ignores a member's own response at a peer's address", () => {
   assert.equal(verdictAfter({ isBlank: true }), "begin");
   assert.notEqual(verdictAfter({ isBlank: true, memberId: 1n }), "begin");
 });
 
-test("beside a member of another cluster no new cluster begins, but an existing or a restored one is joined", () => {
+test("a peer from another cluster blocks bootstrap, but not joining an existing or restored cluster", () => {
   const beside = (answer: Partial<RemoteMember>) => verdictAfter(answer, { hasForeign: true });
   assert.deepEqual(beside({ isBlank: true }), { waitsFor: [{ id: 3n, name: "m3", peerUrls: [] }] });
   assert.equal(beside({ isBlank: true, backup: "ab".repeat(32) }), "begin");
@@ -122,7 +122,7 @@ test("beside a member of another cluster no new cluster begins, but an existing 
   assert.equal(beside({ members: [member(1n, "http://a"), member(2n, "http://b")] }), "published");
 });
 
-test("half of the first members don't begin a cluster, but a majority does", () => {
+test("bootstrap requires a majority of the initial members, not just half", () => {
   const self: Process = { id: 1n, isOld: false, state: "waiting" };
   const others = (...states: readonly Process["state"][]): Process[] =>
     states.map((state, at) => ({ id: BigInt(at + 2), isOld: false, state }));

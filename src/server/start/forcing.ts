@@ -49,6 +49,6 @@ async function requireClusterDown(
   const living = livingPeers({ ...identity, voters: recorded.voters }, answers);
   if (living.length === 0) return;
   throw new ServerConfigError(
-    `--force-new-cluster is refused: the cluster is running at ${living.map(({ peerUrls }) => peerUrls.join()).join(", ")}, and may have newer data; nothing was changed. Remove the flag to rejoin it. To begin a second cluster from this directory, add --force-new-cluster-despite-leader`,
+    `--force-new-cluster is refused: the cluster is running at ${living.map(({ peerUrls }) => peerUrls.join()).join(", ")}, and may have newer data; nothing was changed. Remove the flag to rejoin it. To bootstrap a second cluster from this directory, add --force-new-cluster-despite-leader`,
   );
 }

@@ -39,15 +39,15 @@ export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): W
       : `, stop this member, move ${filesToMove} away, run "keelson member add ${shellWords([name, "--peer-urls", initialAdvertisePeerUrls.join()])}", and start it with --initial-cluster-state=existing`;
   return {
     cause: "forked",
-    step: "its log has forked from its cluster's, and it waits for a person",
+    step: "its log has diverged from the cluster's; manual intervention is required",
     peers: "",
     message: [
-      `the log has forked: ${DOUBTS.forked}, as after a restore of volumes from snapshots of different ages.`,
-      "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and no repair replaces it.",
+      `the log has diverged: ${DOUBTS.forked}, for example after restoring volumes from snapshots of different ages.`,
+      "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and is not replaced automatically.",
       `To save its data, stop it and run "keelson snapshot save forked.db ${directories}".`,
       `To keep the cluster's data, run "keelson member remove ${id}" with the --endpoints of another member${rejoining}.`,
       `To keep this member's data instead, stop all members, move their data away, and run "keelson snapshot restore forked.db --bump-revision 1000000000 --mark-compacted" on each, with that member's settings, --initial-cluster-state=new and a new --initial-cluster-token.`,
-      "The higher revision prevents watchers from silently missing writes. If a majority has forked, save and restore the data of the member that you choose",
+      "The higher revision prevents watchers from silently missing writes. If a majority has diverged, save and restore the data of the member that you choose",
     ].join(" "),
   };
 }

@@ -49,12 +49,12 @@ export async function awaitEmptySeeds(
     if (withData.length > 0) {
       await sleep(clock, LINGER_MS);
       throw new ServerConfigError(
-        `${config.dataDir} holds a member that is alone, and there is other data at ${namesOf(withData)}; keep one of the directories, and give the other members an empty --data-dir`,
+        `${config.dataDir} holds a single-member cluster, but there is other data at ${namesOf(withData)}; keep one of the directories, and give the other members an empty --data-dir`,
       );
     }
     ports.waiting?.();
     reporter.waits({
-      step: `it was alone, and waits for ${namesOf(silentOrWithData)}`,
+      step: `it was a single-member cluster, and is waiting for ${namesOf(silentOrWithData)}`,
       peers: namesOf(silentOrWithData),
       message:
         "waiting to grow into a cluster: start all other members, with empty directories and the same secret or CA",
@@ -84,7 +84,7 @@ export async function isOnlyRestoredSeed(
     if (anyHasData) return false;
     ports.waiting?.();
     reporter.waits({
-      step: `it was restored, and waits for ${namesOf(silentOrWithData)}`,
+      step: `it was restored, and is waiting for ${namesOf(silentOrWithData)}`,
       peers: namesOf(silentOrWithData),
       message:
         "waiting after a restore: start the other members, all with the same backup or all with empty directories",

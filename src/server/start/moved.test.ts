@@ -6,7 +6,7 @@ import { loadConfig } from "../config/server-config.ts";
 import { dataLayout, MemberRecord } from "../identity/index.ts";
 import { beginMove } from "./moved.ts";
 
-test("a moved member reports the same random id after a restart, so it finds the epoch that has counted it", () => {
+test("a member whose peer URLs have changed keeps its move ID across restarts", () => {
   const { config } = loadConfig([`--data-dir=${temporaryDirectory()}`], {});
   const file = dataLayout(config).identity;
   const ids = { clusterId: 7n, memberId: 1n };

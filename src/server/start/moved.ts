@@ -6,7 +6,7 @@ import type { StartConfig } from "../config/start-config.ts";
 import { drawId, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 
 export const MOVED_WITHOUT_AUTO =
-  "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update unless you have. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";
+  "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update if you have not already. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";
 
 /** Persists a random id for the move, unless one exists, and returns the report that the member gives to its peers. */
 export function beginMove(

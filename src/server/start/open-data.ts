@@ -54,7 +54,7 @@ export async function openData(
     // Wait while another process may be running under this member's id.
     await awaitOwnAddress(config, record, { ...host.waits, access, processId: host.peers.processId });
     if (await keepsCrashing(config, record.identity, { ...host, access })) {
-      const problem = `${CRASHES_MAX} starts in a row have crashed while they read the data files`;
+      const problem = `${CRASHES_MAX} consecutive startups crashed while reading the data files`;
       return { record, problem, mayBeIntact: "crashes" };
     }
   }

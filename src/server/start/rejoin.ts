@@ -23,7 +23,7 @@ export async function runAndRejoin(
       hadLeader = true;
     }).catch((error: unknown) => {
       if (!(error instanceof DirectoryChangedError)) throw error;
-      log.warn(`${error.message}; starting again`);
+      log.warn(`${error.message}; restarting`);
       return "directory-changed" as const;
     });
     if (ending === "unfit" || ending === "directory-changed") continue;
@@ -32,6 +32,6 @@ export async function runAndRejoin(
     // Mark the identity file as removed, so that the next start joins under a new id.
     const record = MemberRecord.open(dataLayout(config).identity, files);
     if (record !== undefined) record.removed();
-    log.info("the member was removed while it was away; joining again");
+    log.info("the member was removed while it was offline; rejoining the cluster");
   }
 }

@@ -110,22 +110,22 @@ export class Replacement {
   async #findObstacle(): Promise<Obstacle | undefined> {
     if (this.awaitsMount)
       return {
-        step: "it waits for the disk of its log",
-        advice: `the member is replaced if the log doesn't appear within ${MOUNT_MS / 1000} s of its start`,
+        step: "it is waiting for the WAL disk to be mounted",
+        advice: `the member is replaced if the log doesn't appear within ${MOUNT_MS / 1000} s of startup`,
       };
     const repair = { atMs: this.#foundWallMs, formerId: this.#formerId };
     if (this.#cause === "damaged" && !fitsBudget(this.#layout, repair, this.#ports.files))
       return {
         cause: "budget",
-        step: "it was repaired too often, and waits for a person",
-        advice: `this member was replaced ${REPAIRS_PER_DAY_MAX} times within a day. Check its disk and its release; to allow further repairs, delete ${this.#layout.repairs}, or give it a new disk`,
+        step: "the repair limit was reached; manual intervention is required",
+        advice: `this member was replaced ${REPAIRS_PER_DAY_MAX} times within a day. Check its disk and its Keelson version; to allow further repairs, delete ${this.#layout.repairs}, or give it a new disk`,
       };
     const neededBytes = await this.#reclaimDiskSpace();
     if (this.#ports.files.freeBytes(this.#layout.member) >= neededBytes) return undefined;
     return {
       cause: "no-room",
-      step: "its disk has no room for a repair",
-      advice: `there is no room for a second copy of the data: ${this.#config.dataDir} needs ${Math.ceil(neededBytes / MIB)} MiB of free space. Delete the directories that were moved aside, set --max-moved-aside, or enlarge the disk`,
+      step: "there is not enough disk space for a repair",
+      advice: `there is not enough space for a second copy of the data: ${this.#config.dataDir} needs ${Math.ceil(neededBytes / MIB)} MiB of free space. Delete the quarantined data directories, set --max-moved-aside, or enlarge the disk`,
     };
   }
 
@@ -148,8 +148,8 @@ export class Replacement {
     log.warn(
       { directory, problem },
       this.#cause === "forked"
-        ? "moved the data of the forked member aside; it may hold the only copy of acknowledged writes"
-        : "moved the data of the removed member aside; delete it when it isn't needed",
+        ? "quarantined the data of the diverged member; it may hold the only copy of acknowledged writes"
+        : "quarantined the data of the removed member; delete it when it is no longer needed",
     );
   }
 
@@ -202,12 +202,12 @@ async function discard(
   { files, log }: Omit<Ports, "clock">,
 ): Promise<void> {
   const onDeleted = ({ directory }: OldCopy): void =>
-    log.info({ directory }, "deleted an old copy, by --max-moved-aside");
+    log.info({ directory }, "deleted a quarantined data directory to stay within --max-moved-aside");
   try {
     await deleteCopies(layout, select(), { files, onDeleted });
   } catch (error) {
     if (!isSystemError(error)) throw error;
-    log.warn({ error: error.message }, "cannot delete an old copy; delete it by hand");
+    log.warn({ error: error.message }, "cannot delete a quarantined data directory; delete it manually");
   }
 }
 

@@ -144,7 +144,7 @@ export async function openDataFiles(
 function recordedIn(untaken: readonly RecoveredStore[], storage: MemberStorage): DataFiles["recorded"] {
   return () => {
     const [opened] = untaken;
-    assert(opened !== undefined, "the member hasn't started");
+    assert(opened !== undefined, "the stored membership must be read before the member starts");
     return recordedMembership(opened, storage);
   };
 }

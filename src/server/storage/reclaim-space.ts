@@ -44,12 +44,12 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
     if (identity === undefined || !identity.logCreated || identity.forked) return true;
     const neededBytes = await trim(layout, identity, resources);
     const bytes = freeBytes(layout.store);
-    if (bytes > bytesBefore) log.warn({ bytesBefore, bytes }, "the disk is nearly full; shortened the log to win room");
+    if (bytes > bytesBefore) log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
     return bytes >= neededBytes;
   } catch (error) {
     const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];
     if (!isSystemError(error) && !kinds.some((kind) => error instanceof kind)) throw error;
-    log.warn({ error: messageOf(error) }, "the disk is nearly full, and no room could be won");
+    log.warn({ error: messageOf(error) }, "the disk is nearly full, and no space could be reclaimed");
     return true;
   }
 }

@@ -16,11 +16,11 @@ async function isAccepted(all: readonly string[], address: string): Promise<bool
   return (await callerProblem(hosts, address, RESOLVER)) === undefined;
 }
 
-test("a caller's address must be in its certificate, or belong to a name in it", async () => {
+test("a peer's source address must be in its certificate, or match a host name in the certificate", async () => {
   assert.ok(await isAccepted(["10.0.0.1", "x"], "10.0.0.1"));
   assert.ok(await isAccepted(["10.0.0.1"], "::ffff:10.0.0.1"), "on an IPv6 socket");
   assert.ok(await isAccepted(["fe80::1"], "FE80:0::1%eth0"));
-  assert.ok(await isAccepted(["db-1"], "10.0.0.1"), "the name leads there");
+  assert.ok(await isAccepted(["db-1"], "10.0.0.1"), "the name resolves to the address");
   assert.ok(await isAccepted(["*.members.example"], "10.0.0.7"), "any name of the address counts");
   assert.ok(await isAccepted(["silent", "unknown", "db-1"], "10.0.0.1"), "other lookups hang or fail");
   assert.ok(await isAccepted([], "10.0.0.9"), "a certificate without names");

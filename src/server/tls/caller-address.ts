@@ -37,11 +37,11 @@ export async function callerProblem(
   const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(leadsHere), isNamed()]));
   decided.abort();
   if (isAccepted) return undefined;
-  return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; --peer-skip-client-san-verification accepts it`;
+  return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; use --peer-skip-client-san-verification to accept it`;
 }
 
 /** Resolves with true as soon as any promise does, and otherwise with false. */
 async function isAnyTrue(answers: readonly Promise<boolean>[]): Promise<boolean> {
-  const trueOnes = answers.map(async (answer) => (await answer) || Promise.reject(new Error("it is false")));
+  const trueOnes = answers.map(async (answer) => (await answer) || Promise.reject(new Error("no match")));
   return await Promise.any(trueOnes).catch(() => false);
 }

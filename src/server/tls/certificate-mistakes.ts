@@ -32,16 +32,16 @@ export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }:
   check(
     accepting,
     "server",
-    `--${prefix}cert-file: ${accepting?.file} is not a certificate for servers, so ${others} will refuse it; create one with "keelson cert member"`,
+    `--${prefix}cert-file: ${accepting?.file} is not a server certificate, so ${others} will reject it; create one with "keelson cert member"`,
   );
   check(
     side === "peer" ? calling : undefined,
     "client",
-    `${calling?.file} is not a certificate for clients, so members will refuse the calls of this one; create one with "keelson cert member", or set --peer-client-cert-file`,
+    `${calling?.file} is not a client certificate, so peers will reject connections from this member; create one with "keelson cert member", or set --peer-client-cert-file`,
   );
   if (cas !== undefined && !cas.certificates.some((one) => one.x509.ca || isSelfSigned(one)))
     mistakes.add(
-      `--${prefix}trusted-ca-file: ${cas.file} is the certificate of ${nameIn(cas.certificates[0].x509.subject)}, not of an authority, so no ${others} will be accepted; use the certificate of the authority that signed it, such as ca.crt`,
+      `--${prefix}trusted-ca-file: ${cas.file} is the certificate of ${nameIn(cas.certificates[0].x509.subject)}, not of a CA, so no ${others} will be accepted; use the certificate of the CA that signed it, such as ca.crt`,
     );
   return [...mistakes];
 }

@@ -115,10 +115,10 @@ test("certificates that OpenSSL refuses and etcd accepts work in both directions
   }
 });
 
-test("a refusal has the caller's address, the cause and the cure", async () => {
+test("a rejected certificate is reported with the client's address, the cause and advice", async () => {
   assert.match(
     await offer("clients", [issueLeaf("a\nb", {}, issueCa("other"))], [ca]),
-    /^refused 127\.0\.0\.1: the certificate "a\\nb" comes from "other", which leads to no trusted CA; add its CA to the CA file/,
+    /^refused 127\.0\.0\.1: the certificate "a\\nb" was issued by "other", which does not chain to a trusted CA; add its CA to the CA file/,
   );
   assert.match(
     await offer("clients", [issueLeaf("alice", { keyUsage: ["keyEncipherment"] }, ca)], [ca]),
@@ -126,7 +126,7 @@ test("a refusal has the caller's address, the cause and the cure", async () => {
   );
 });
 
-test("a revoked client doesn't lock out the others, although their CA has its serial number", async () => {
+test("revoking a client does not affect other clients whose CA has the same serial number", async () => {
   const root = issueCa("root", { serial: 0x1000n });
   const issuing = issueCa("issuing", { serial: 0x1000n }, root);
   const [gone, alice] = [
@@ -145,7 +145,7 @@ test("a revoked client doesn't lock out the others, although their CA has its se
   assert.equal(await offer("clients", [direct, root], [root], { crl: revocationList(root, [0x1000n]) }), "accepted");
 });
 
-test("a revoked intermediate CA vouches for no one, whether it is sent or in the CA file", async () => {
+test("a revoked intermediate CA is rejected, whether it is presented or in the CA file", async () => {
   const root = issueCa("root");
   const issuing = issueCa("issuing", { serial: 7n }, root);
   const alice = issueLeaf("alice", {}, issuing);
@@ -158,7 +158,7 @@ test("a revoked intermediate CA vouches for no one, whether it is sent or in the
   }
 });
 
-test("what only Keelson 0.1 accepted is refused from clients, and accepted from members with a warning", async () => {
+test("certificates that only Keelson 0.1 accepted are rejected from clients, but only warned about for peers", async () => {
   const leafWith = (profile: Partial<Profile>, issuer = ca): Issued => issueLeaf("old", profile, issuer);
   const [forServers, unmarked] = [
     issueCa("x", { extendedKeyUsage: ["serverAuth"] }),
@@ -167,12 +167,12 @@ test("what only Keelson 0.1 accepted is refused from clients, and accepted from 
   const expired = issueCa("z", { validity: [-2, -1] }, issueCa("root"));
   const partial = ["--client-cert-allowed-hostname=db-0.a.test", "--peer-cert-allowed-hostname=db-0.a.test"];
   for (const [leaf, problem, flags = []] of [
-    [leafWith({}, forServers), /"x", which is not one for clients/],
+    [leafWith({}, forServers), /"x", which is not valid for client authentication/],
     [leafWith({}, expired), /"z", which has expired/],
     [leafWith({}, unmarked), /"y", which may not sign/],
     [leafWith({ hash: "sha224" }), /has a weak or unsupported signature/],
     [leafWith({ issuerName: { commonName: "ca", isPrintable: true } }), /encodes the name of its CA differently/],
-    [leafWith({ hosts: ["db*.a.test"] }), /for none of the allowed host names/, partial],
+    [leafWith({ hosts: ["db*.a.test"] }), /matches none of the allowed host names/, partial],
   ] as const) {
     const trusted = [ca, forServers, unmarked, expired];
     assert.match(await offer("clients", [leaf], trusted, { flags }), new RegExp(`^refused .*${problem.source}`));
@@ -183,13 +183,13 @@ test("what only Keelson 0.1 accepted is refused from clients, and accepted from 
   }
 });
 
-test("a serial number that is listed with the other sign is refused from clients, and accepted from members", async () => {
+test("a serial number revoked with the opposite sign is rejected from clients, but accepted from peers", async () => {
   const [leaf, crl] = [issueLeaf("old", { serial: -5n }, ca), revocationList(ca, [5n])];
-  assert.match(await offer("clients", [leaf], [ca], { crl }), /^refused .*with another sign/);
-  assert.match(await offer("peers", [leaf], [ca], { crl }), /^warning: .*with another sign.*\naccepted$/);
+  assert.match(await offer("clients", [leaf], [ca], { crl }), /^refused .*with the opposite sign/);
+  assert.match(await offer("peers", [leaf], [ca], { crl }), /^warning: .*with the opposite sign.*\naccepted$/);
 });
 
-test("a called member whose host is only its common name is accepted with a warning", async () => {
+test("a peer certificate with the host name only in its common name is accepted with a warning", async () => {
   const called = { own: [issueLeaf("localhost", { hosts: [] }, ca)], trusted: [ca] } as const;
   const caller = { own: [member], trusted: [ca] } as const;
   assert.match(
@@ -202,7 +202,7 @@ test("a called member whose host is only its common name is accepted with a warn
   );
 });
 
-test("files that can't be used stop the start, with the cause and the cure", () => {
+test("unusable TLS files prevent startup, with the cause and advice", () => {
   const start = (more: Partial<SetUp>) => () => contextOf("peers", { own: [member], trusted: [ca], ...more });
   const key = member.privateKey
     .export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "x" })
@@ -215,7 +215,7 @@ test("files that can't be used stop the start, with the cause and the cure", () 
   );
 });
 
-test("the start warns of a part of the CA file that is ignored, and of a certificate that others may refuse", () => {
+test("startup warns about an ignored part of the CA file, and about a certificate that peers may reject", () => {
   const mistakes = (more: Partial<SetUp>): string =>
     contextOf("peers", { own: [member], trusted: [ca], ...more }).mistakes.join("\n");
   assert.equal(mistakes({}), "");

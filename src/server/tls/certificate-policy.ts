@@ -116,7 +116,7 @@ export class CertificatePolicy {
     const isListed = ({ serialNumber }: Certificate): boolean =>
       [serialNumber, -serialNumber].some((one) => listsSerialNumber(revocationLists, { serialNumber: one }));
     if (isListed(leaf))
-      return `the revocation list has the serial number ${leaf.x509.serialNumber} with another sign; reissue the certificate`;
+      return `the revocation list has the serial number ${leaf.x509.serialNumber} with the opposite sign; reissue the certificate`;
     const listed = sent.find((one) => isListed(one) && !isAmong(one, trusted))?.x509;
     if (listed === undefined) return undefined;
     return `the CA ${quotedName(listed.subject)} has the serial number of a revoked certificate, ${listed.serialNumber}; add that CA to the CA file`;
@@ -134,7 +134,7 @@ export class CertificatePolicy {
   #allowedHostProblem(leaf: Certificate): string | undefined {
     const { allowedHostnames } = this.#options;
     if (allowedHostnames.length === 0 || allowedHostnames.some((host) => matchesHost(leaf, host))) return undefined;
-    return "the certificate is for none of the allowed host names";
+    return "the certificate matches none of the allowed host names";
   }
 
   /** Whether the certificate passes the host name checks of Keelson 0.1. */

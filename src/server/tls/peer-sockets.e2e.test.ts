@@ -50,7 +50,7 @@ async function call(t: TestContext, url: string, flags: readonly string[], secre
   return log.join();
 }
 
-test("an https:// port takes peers without TLS only while the cluster moves to it", async (t) => {
+test("an https:// peer port accepts plaintext connections only with --peer-allow-insecure", async (t) => {
   const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("member");
   const flags = ["--peer-cert-file", certFile, "--peer-key-file", keyFile, "--peer-trusted-ca-file", authority.caFile];
@@ -61,7 +61,7 @@ test("an https:// port takes peers without TLS only while the cluster moves to i
   assert.match(await call(t, `https://${LOCALHOST}:${moved.port}`, flags), /^connected to peer b/);
 });
 
-test("a member whose certificate isn't allowed learns why", async (t) => {
+test("a peer whose certificate is not allowed receives the reason", async (t) => {
   const authority = new TestAuthority();
   const flagsOf = (name: string): readonly string[] => {
     const { certFile, keyFile } = authority.issue(name);
@@ -78,11 +78,11 @@ test("a member whose certificate isn't allowed learns why", async (t) => {
     assert.deepEqual(await askBy({ ...access, refused: (_, text) => void refusals.push(text) })([url]), []);
     return refusals;
   };
-  assert.deepEqual(await ask(flagsOf("a")), [`it refuses: ${reason}`]);
+  assert.deepEqual(await ask(flagsOf("a")), [`request rejected: ${reason}`]);
   assert.deepEqual(await ask([...flagsOf("c"), "--peer-cert-allowed-cn=c"]), ['the common name "b" is not allowed']);
 });
 
-test("with self-signed certificates, the secret reveals a man in the middle", async (t) => {
+test("with self-signed certificates, the peer secret detects a man in the middle", async (t) => {
   const secret = new ClusterSecret(["x".repeat(32)], { isRequired: true });
   const b = await start(t, "b", ["--peer-auto-tls"], secret);
   const callAt = (port: number): Promise<string> =>
@@ -103,7 +103,7 @@ test("with self-signed certificates, the secret reveals a man in the middle", as
   assert.match(await callAt(address.port), /^cannot connect to peer b: its --peer-secret-file has another secret/);
 });
 
-test("callers that don't finish their handshake keep no member out", async (t) => {
+test("stalled TLS handshakes do not prevent a peer from connecting", async (t) => {
   const b = await start(t, "b", ["--peer-auto-tls"]);
   const silent = Array.from({ length: 200 }, () => net.connect(b.port, LOCALHOST).resume());
   t.after(() => {
@@ -115,7 +115,7 @@ test("callers that don't finish their handshake keep no member out", async (t) =
   await first;
 });
 
-test("connections come from the local address, with and without TLS", {
+test("peer connections use the configured source address, with and without TLS", {
   skip: process.platform !== "linux" && "needs Linux", // for a second address on loopback
 }, async (t) => {
   const { config } = loadConfig([`--data-dir=${temporaryDirectory()}`], {});

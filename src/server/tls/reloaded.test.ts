@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { RefusalLog } from "./refusal-log.ts";
 import { Reloaded } from "./reloaded.ts";
 
-test("files behind a link that is replaced, as those of a Kubernetes secret, are noticed", async (t) => {
+test("files are reloaded when a symlink is replaced, as for a Kubernetes secret", async (t) => {
   const directory = temporaryDirectory();
   const write = (version: string): void => {
     mkdirSync(path.join(directory, version));
@@ -32,7 +32,7 @@ test("files behind a link that is replaced, as those of a Kubernetes secret, are
   assert.equal(reloaded.value, "second");
 });
 
-test("refused connections are all counted, and make a bounded number of lines", () => {
+test("RefusalLog counts every refused connection, but logs a bounded number of lines", () => {
   const lines: string[] = [];
   const log = new RefusalLog((address, reason) => lines.push(`${address} ${reason}`));
   for (let count = 0; count < 1000; count++) log.refused("10.0.0.1", `reason ${count % 100}`);

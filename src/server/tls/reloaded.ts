@@ -84,7 +84,7 @@ export class Reloaded<T> {
     } catch (error) {
       log.error(
         { error: asError(error).message },
-        "cannot use the changed files; what they contained before stays in use",
+        "cannot use the changed files; the previous contents remain in use",
       );
       return;
     }

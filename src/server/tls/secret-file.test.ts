@@ -31,7 +31,7 @@ function readAsBefore(bytes: Buffer): ClusterSecret | undefined {
   return new ClusterSecret([first, ...others], { isRequired: true });
 }
 
-test("members with the same secret recognize each other, however their files are encoded", () => {
+test("members with the same peer secret authenticate each other, regardless of file encoding", () => {
   const members = [...tlsFilesOf(SECRET), ...tlsFilesOf(SECRET, NEXT)].map(read);
   for (const called of members) for (const caller of members) assert.ok(accepts(called, caller));
   for (const stranger of tlsFilesOf(NEXT).map(read)) {
@@ -40,7 +40,7 @@ test("members with the same secret recognize each other, however their files are
   }
 });
 
-test("a member and one of Keelson 0.1 with the same file recognize each other", () => {
+test("a member and a Keelson 0.1 member with the same secret file authenticate each other", () => {
   const notText = Buffer.from(Array.from({ length: 64 }, (_, at) => 60 + 3 * at));
   const files = [...tlsFilesOf(SECRET), ...tlsFilesOf(SECRET, NEXT), ...tlsFilesOf(SECRET.slice(12)), notText];
   const pairs = files.flatMap((file) => {
@@ -51,7 +51,7 @@ test("a member and one of Keelson 0.1 with the same file recognize each other", 
   for (const { before, now } of pairs) assert.ok(accepts(before, now) && accepts(now, before));
 });
 
-test("a missing or short secret is refused", () => {
+test("a missing or short peer secret is rejected", () => {
   for (const text of ["", "\n", "short\n", `${SECRET}\nshort\n`])
     assert.throws(() => read(Buffer.from(text)), /secret must have a secret of at least 32 characters/);
 });
@@ -61,7 +61,7 @@ const COMMENT = "# This file is managed by Ansible. Do not edit.";
 const acceptsMember = (called: ClusterSecret, caller: ClusterSecret): boolean =>
   called.isProvenByMember(caller.proveAsMember(STATEMENT), STATEMENT);
 
-test("a comment admits a newcomer only if the file has no other secret", () => {
+test("a comment line authenticates a joining member only if the secret file has no other line", () => {
   for (const lines of [
     [COMMENT, SECRET],
     [SECRET, `  ${COMMENT}`],
@@ -80,7 +80,7 @@ test("a comment admits a newcomer only if the file has no other secret", () => {
   for (const alone of tlsFilesOf(`#${SECRET}`).map(read)) assert.ok(accepts(alone, alone));
 });
 
-test("members that shared only a comment still recognize each other, whichever is upgraded", () => {
+test("members whose secret files share only a comment line still authenticate during an upgrade", () => {
   for (const [at, file] of tlsFilesOf(COMMENT, SECRET).entries()) {
     const [before, now] = [readAsBefore(file), read(tlsFilesOf(COMMENT, NEXT)[at] ?? assert.fail())];
     assert.ok(acceptsMember(now, read(file)));
@@ -91,7 +91,7 @@ test("members that shared only a comment still recognize each other, whichever i
   assert.ok(!acceptsMember(read(Buffer.from(`#\n${COMMENT}\n${SECRET}`)), read(Buffer.from(COMMENT))));
 });
 
-test("errors and warnings name the line", () => {
+test("errors and warnings about the peer secret file include the line number", () => {
   const warningsOf = (text: string): string => {
     const warnings: string[] = [];
     secretIn(new Map([["s", Buffer.from(text)]]), { peerSecretFile: "s", allowsInsecurePeers: false }, (line) =>
@@ -101,7 +101,7 @@ test("errors and warnings name the line", () => {
   };
   assert.throws(() => warningsOf(`# ours\n${SECRET}\n\nwrapped==`), /line 4 has only 9$/);
   assert.throws(() => warningsOf("\n# to do"), /line 2 is only a comment$/);
-  assert.match(warningsOf(`${SECRET}\n${COMMENT}`), /line 2: a # comment admits no new member/);
+  assert.match(warningsOf(`${SECRET}\n${COMMENT}`), /line 2: a # comment cannot be used to join/);
   assert.match(warningsOf(COMMENT), /line 1: .* is used as a secret/);
   assert.match(warningsOf(`; ${COMMENT}\n${SECRET}`), /line 1: .* is used as a secret/);
   assert.equal(warningsOf(`# ours\n${SECRET}\n${NEXT}`), "");

@@ -83,7 +83,8 @@ function mistakeIn(lines: readonly Line[]): string {
 
 function commentWarning(lines: readonly Line[]): string {
   return (
-    `${placeOf(lines.filter(isComment))}: a # comment admits no new member, but a caller that knows it can still pose as a present one, ` +
+    `${placeOf(lines.filter(isComment))}: a # comment cannot be used to join the cluster, ` +
+    "but anyone who knows it can still impersonate an existing member, " +
     "because releases before 0.3 use it as a secret. Remove it once all members run 0.3 or newer, and share the same secret"
   );
 }
@@ -92,7 +93,7 @@ function commentWarning(lines: readonly Line[]): string {
 function proseWarning(secrets: readonly Line[]): string | undefined {
   const prose = secrets.filter((line) => isComment(line) || (secrets.length > 1 && line.text.includes(" ")));
   if (prose.length === 0) return undefined;
-  return `${placeOf(prose)}: this looks like a comment, but is used as a secret, and admits new members. If it can be guessed, replace it`;
+  return `${placeOf(prose)}: this looks like a comment, but is used as a secret that allows joining the cluster. If it can be guessed, replace it`;
 }
 
 function placeOf(lines: readonly Line[]): string {

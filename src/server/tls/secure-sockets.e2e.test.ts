@@ -73,7 +73,7 @@ function serverFlags({ certFile, keyFile }: TestCertificate, authority: TestAuth
   return ["--cert-file", certFile, "--key-file", keyFile, "--trusted-ca-file", authority.caFile];
 }
 
-test("clients need a certificate from the CA, and an own version of TLS", async (t) => {
+test("TLS clients need a certificate from the trusted CA, and a supported TLS version", async (t) => {
   const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const { ca } = authority;
@@ -86,7 +86,7 @@ test("clients need a certificate from the CA, and an own version of TLS", async 
   assert.equal(await isGreeted(t, port, { ca, cert, key, ...old }), false);
   assert.deepEqual(port.refusals, [
     "peer did not return a certificate",
-    `the certificate "alice" comes from "another CA", which leads to no trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`,
+    `the certificate "alice" was issued by "another CA", which does not chain to a trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`,
     "unsupported protocol",
   ]);
   const [alice] = port.accepted;
@@ -96,7 +96,7 @@ test("clients need a certificate from the CA, and an own version of TLS", async 
   assert.equal(certificateUser(alice, "dns"), "alice.example");
 });
 
-test("only the versions from --tls-min-version to --tls-max-version are spoken", async (t) => {
+test("only TLS versions from --tls-min-version to --tls-max-version are accepted", async (t) => {
   const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const { cert, key } = authority.issue("alice");
@@ -118,7 +118,7 @@ function clientHello(t: TestContext): Promise<Buffer> {
   });
 }
 
-test("a handshake that is damaged or cut off ends its connection, is counted once, and keeps no client out", async (t) => {
+test("a corrupt or truncated TLS handshake is closed, is counted once, and does not block other clients", async (t) => {
   const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const hello = await clientHello(t);
@@ -145,7 +145,7 @@ test("a handshake that is damaged or cut off ends its connection, is counted onc
   assert.equal(port.refusals.length, attempts);
 });
 
-test("a damaged record after the handshake closes its connection", async (t) => {
+test("a corrupt TLS record after the handshake closes the connection", async (t) => {
   const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const plain = net.connect(port.port, LOCALHOST).on("error", () => undefined);
@@ -163,7 +163,7 @@ test("a damaged record after the handshake closes its connection", async (t) => 
   await new Promise((resolve) => accepted.on("close", resolve));
 });
 
-test("an intermediate authority is trusted without its root, and what is no authority vouches for no one: both as in etcd", async (t) => {
+test("an intermediate CA is trusted without its root, but a non-CA issuer is not, as in etcd", async (t) => {
   const root = new TestAuthority();
   const accepts = async (authority: TestAuthority, client: TestCertificate): Promise<boolean> => {
     const port = await listen(t, serverFlags(root.issue("server"), authority));
@@ -208,11 +208,11 @@ test("only certificates with an allowed name are accepted", async (t) => {
   assert.deepEqual(
     await accepts("--client-cert-allowed-hostname=bob"),
     [false, false],
-    "a common name is no host name",
+    "a common name is not a host name",
   );
 });
 
-test("a caller whose certificate names other addresses is refused, if that is checked", async (t) => {
+test("with address verification, a certificate that lists only other addresses is rejected", async (t) => {
   const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const [here, elsewhere] = [authority.issue("here"), authority.issue("elsewhere", { san: "IP:192.0.2.1" })];
@@ -227,20 +227,20 @@ test("a caller whose certificate names other addresses is refused, if that is ch
   assert.equal(await isGreeted(t, await listen(t, flags), stolen), true);
 });
 
-test("a client that doesn't finish its handshake is closed in time", async (t) => {
+test("a stalled TLS handshake times out", async (t) => {
   const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority), { stepMsMax: 300 });
   const silent = net.connect(port.port, LOCALHOST).resume();
   const slow = net.connect(port.port, LOCALHOST).resume();
   slow.write(Buffer.from([22, 3, 1]));
   await Promise.all([once(silent, "close"), once(slow, "close")]);
-  assert.deepEqual(port.refusals, ["it sends nothing", "it doesn't finish its handshake in time"]);
+  assert.deepEqual(port.refusals, ["timed out waiting for the first byte", "the handshake timed out"]);
   const scanner = net.connect(port.port, LOCALHOST, () => scanner.end()).resume();
   await once(scanner, "close");
-  assert.equal(port.refusals[2], undefined, "one that goes away by itself is not worth a line");
+  assert.equal(port.refusals[2], undefined, "a plain disconnect is not logged");
 });
 
-test("a call goes only to a server with the right name and a certificate from the CA", async (t) => {
+test("outgoing TLS connections verify the server's name and CA", async (t) => {
   const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const call = async (server: TestCertificate, flags: readonly string[] = []): Promise<string> => {
     const port = await listen(t, serverFlags(server, authority));
@@ -272,5 +272,5 @@ test("a call goes only to a server with the right name and a certificate from th
     await call(authority.issue("server", { san: "IP:192.0.2.1" })),
     /is for 192\.0\.2\.1, not for 127\.0\.0\.1; reissue it/,
   );
-  assert.match(await call(other.issue("server")), /leads to no trusted CA/);
+  assert.match(await call(other.issue("server")), /does not chain to a trusted CA/);
 });

@@ -81,7 +81,7 @@ export class SecureSockets {
 
   /** Waits for the client's first byte, and passes it to `begun` without consuming it. */
   #whenBegun(socket: net.Socket, begun: (first: number | undefined) => void): void {
-    const late = setTimeout(() => this.#refuse(socket, "it sends nothing"), this.#stepMsMax);
+    const late = setTimeout(() => this.#refuse(socket, "timed out waiting for the first byte"), this.#stepMsMax);
     socket.on("error", () => socket.destroy());
     socket.on("close", () => clearTimeout(late));
     socket.once("readable", () => {
@@ -116,7 +116,7 @@ export class SecureSockets {
 
   #accept(plain: net.Socket, acceptor: AcceptorOptions): void {
     const { accepting: secureContext, checksCallers } = this.#context;
-    assert(secureContext !== undefined, "a side keeps its certificate");
+    assert(secureContext !== undefined, "a reload never removes the server certificate");
     const address = addressOf(plain); // a closed socket has none
     startServerHandshake(plain, {
       secureContext,
@@ -144,7 +144,7 @@ export class SecureSockets {
     try {
       decision = this.#context.policy.decide(presentedOn(socket, opensslError), host);
     } catch {
-      decision = { type: "untrusted", reason: "its certificate can't be read" };
+      decision = { type: "untrusted", reason: "the certificate cannot be parsed" };
     }
     socket.authorized = decision.type === "accepted";
     if (decision.type !== "accepted") return decision;
@@ -160,7 +160,7 @@ export class SecureSockets {
     { decision, address }: { readonly decision: PolicyDecision | undefined; readonly address: string },
     { secured, dismiss }: AcceptorOptions,
   ): Promise<void> {
-    const late = setTimeout(() => this.#refuse(socket, "its address could not be looked up in time"), this.#stepMsMax);
+    const late = setTimeout(() => this.#refuse(socket, "the DNS lookup of its address timed out"), this.#stepMsMax);
     const refusal = await (decision && this.#refusalOf(decision, address));
     clearTimeout(late);
     if (socket.destroyed) return;

@@ -72,7 +72,7 @@ test("GHSA-3wh4-j44w-pg92: every listener refuses a revoked certificate", async 
   }
 });
 
-test("changed files are used without a restart; a broken one changes nothing, and is told once", async (t) => {
+test("changed TLS files are reloaded without a restart, and an invalid file is ignored and logged once", async (t) => {
   const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server");
   const client = authority.issue("client");
@@ -99,7 +99,7 @@ test("changed files are used without a restart; a broken one changes nothing, an
   assert.equal(await greeting(port, authority, client), "next");
 });
 
-test("a certificate that expires soon is a warning", async (t) => {
+test("a certificate that expires soon causes a warning", async (t) => {
   const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server", { days: 20 });
   const { log, lines } = recordingLog();
@@ -109,7 +109,7 @@ test("a certificate that expires soon is a warning", async (t) => {
   assert.equal(expiry?.file, certFile);
 });
 
-test("certificates that are set for what they can't do are warnings", async (t) => {
+test("a certificate that is unsuitable for its configured use causes a warning", async (t) => {
   const authority = new TestAuthority();
   const [server, client] = ["serverAuth", "clientAuth"].map((usage) =>
     authority.issue(usage, { san: `IP:127.0.0.1\nextendedKeyUsage=${usage}` }),
@@ -122,9 +122,9 @@ test("certificates that are set for what they can't do are warnings", async (t) 
     ...["--peer-trusted-ca-file", authority.caFile],
   ]);
   const text = lines.map(({ msg }) => msg).join("\n");
-  assert.match(text, /^--cert-file: \S*clientAuth\.pem is not a certificate for servers, so clients will refuse it; /m);
-  assert.match(text, /^--trusted-ca-file: \S*serverAuth\.pem is the certificate of serverAuth, not of an authority, /m);
-  assert.match(text, /^\S*serverAuth\.pem is not a certificate for clients, so members will refuse the calls of/m);
+  assert.match(text, /^--cert-file: \S*clientAuth\.pem is not a server certificate, so clients will reject it; /m);
+  assert.match(text, /^--trusted-ca-file: \S*serverAuth\.pem is the certificate of serverAuth, not of a CA, /m);
+  assert.match(text, /^\S*serverAuth\.pem is not a client certificate, so peers will reject connections from/m);
   assert.equal(lines.length, 3);
 });
 

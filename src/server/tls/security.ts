@@ -56,7 +56,7 @@ export class Security {
     this.#parts = parts;
     this.clients = clients.sockets;
     const refusals = new RefusalLog((host, reason) =>
-      log.warn({ host, reason }, "cannot ask a peer about the cluster"),
+      log.warn({ host, reason }, "cannot fetch cluster information from a peer"),
     );
     this.peers = {
       sockets: peerSockets(peers.sockets, {
@@ -128,7 +128,7 @@ export class Security {
       .renew()
       .then(
         () => undefined,
-        (error) => log.error({ error: messageOf(error) }, "cannot create the self-signed certificate again"),
+        (error) => log.error({ error: messageOf(error) }, "cannot regenerate the self-signed certificate"),
       )
       .finally(() => {
         this.#renewal = undefined;

@@ -42,7 +42,7 @@ function peerSide() {
   return side;
 }
 
-test("a damaged certificate or key is created again, and counts as a repair", async () => {
+test("a corrupt self-signed certificate or key is regenerated, and counted as a repair", async () => {
   const [side, other] = [peerSide(), peerSide()];
   await Promise.all([side.start(), other.start()]);
   const damages = [

@@ -48,7 +48,7 @@ export async function ensureSelfSigned(
     log.warn({ file, error: messageOf(error) }, "cannot renew the self-signed certificate; the old one stays in use");
     return { ...settings, certificate };
   }
-  if (need.type === "damaged") log.warn({ problem: need.problem }, "created the self-signed certificate again");
+  if (need.type === "damaged") log.warn({ problem: need.problem }, "regenerated the self-signed certificate");
   if (need.type === "expiring") log.info({ file }, "renewed the self-signed certificate");
   if (need.type !== "missing") repaired?.();
   return { ...settings, certificate };

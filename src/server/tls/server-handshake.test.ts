@@ -10,7 +10,7 @@ import { startServerHandshake } from "./server-handshake.ts";
 
 for (const keyType of ["P-256", "rsa-2048", "ed25519"] as const)
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const)
-    test(`a failure caused by two CAs with one name names the cure (${keyType}, ${maxVersion})`, async () => {
+    test(`a handshake failure caused by two CAs with the same name includes advice (${keyType}, ${maxVersion})`, async () => {
       const [old, next] = [issueCa("ca", { key: newKey(keyType) }), issueCa("ca", { key: newKey(keyType) })];
       const { cert, key } = issueLeaf("member", {}, old);
       const outcome = Promise.withResolvers<string | undefined>();

@@ -50,7 +50,7 @@ export function startServerHandshake(plain: net.Socket, options: ServerHandshake
     clearTimeout(late);
     socket.destroy();
   };
-  const late = setTimeout(() => close("it doesn't finish its handshake in time"), timeoutMs);
+  const late = setTimeout(() => close("the handshake timed out"), timeoutMs);
   const hangUp = (): void => close(undefined);
   // Without a `tls.Server`, a damaged record after the handshake is reported only as "_tlsError".
   for (const event of ["error", "_tlsError"]) socket.on(event, (error) => close(reasonOf(error)));

@@ -14,7 +14,7 @@ export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Set
   return [
     ...(open.length > 0
       ? [
-          `every program that reaches ${open.join(", ")} can read and change all data as a member of the cluster: set --peer-secret-file, or use https:// with --peer-trusted-ca-file`,
+          `anyone who can reach ${open.join(", ")} can read and change all data as a member of the cluster: set --peer-secret-file, or use https:// with --peer-trusted-ca-file`,
         ]
       : []),
     ...(allowsInsecurePeers
@@ -22,7 +22,7 @@ export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Set
       : []),
     ...(plain.length > 0 && clients.certificate !== undefined
       ? [
-          `clients of ${plain.join(", ")} are neither encrypted nor checked, although there is a certificate: use https://`,
+          `client connections to ${plain.join(", ")} are neither encrypted nor verified, although a certificate is configured: use https://`,
         ]
       : []),
   ];

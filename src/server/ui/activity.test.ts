@@ -5,7 +5,7 @@ import { Activity } from "./activity.ts";
 
 const put = { path: "/etcdserverpb.KV/Put" };
 
-test("requests of a second are counted by kind, and their times by bucket", () => {
+test("Activity counts each second's requests by kind, and their latencies by bucket", () => {
   const activity = new Activity();
   for (const ms of [4, 4.1, 900]) activity.handled(put, ms);
   activity.handled({ path: "/etcdserverpb.KV/Range" }, 0);
@@ -34,7 +34,7 @@ function countsOf(path: string): { reads: number; writes: number; timed: number 
   return { reads: second.reads, writes: second.writes, timed: second.latencies.length };
 }
 
-test("every call is counted, except administration and streams that stay open", () => {
+test("Activity counts every RPC except administrative calls and long-lived streams", () => {
   const uncounted = METHODS.filter(({ service, path }) => {
     const { reads, writes } = countsOf(path);
     return reads + writes === 0 && !/\.(Cluster|Maintenance|Auth|Tokens|Health)$/.test(service);
@@ -47,12 +47,12 @@ test("every call is counted, except administration and streams that stay open", 
   assert.deepEqual(countsOf("/etcdserverpb.Lease/LeaseTimeToLive"), { reads: 1, writes: 0, timed: 1 });
 });
 
-test("the wait for a lock or an election is not latency", () => {
+test("Activity excludes lock and election waits from latency", () => {
   for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"])
     assert.deepEqual(countsOf(path), { reads: 0, writes: 1, timed: 0 });
 });
 
-test("roleChanges and links are kept when they change", () => {
+test("Activity records roles and peer connections only when they change", () => {
   const activity = new Activity();
   const follower = { role: "follower", term: 1, leader: undefined, isLearner: false } as const;
   const learner = { ...follower, isLearner: true };

@@ -33,7 +33,7 @@ function events(
     .map((line) => JSON.parse(line));
 }
 
-test("messages are paired across clocks, and never arrive before they were sent", () => {
+test("the cluster trace pairs messages across clocks, and never shows a delivery before its send", () => {
   const a = {
     now: 100_000,
     begin: 0,
@@ -47,11 +47,11 @@ test("messages are paired across clocks, and never arrive before they were sent"
       ["send", 10_000, "m1", "m2"],
       ["deliver", 10_000.01, "m1", "m2"],
     ],
-    "of the second message nothing is known",
+    "the unpaired second message is omitted",
   );
 });
 
-test("a member that is down was what others saw, until they last heard it; what it was sent then is lost", () => {
+test("the cluster trace infers a down member's state from its peers, and shows messages to it as dropped", () => {
   const notes = [
     lead(500, "a"),
     append("deliver", 85_000, "b", "1"),

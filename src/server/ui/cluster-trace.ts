@@ -158,10 +158,10 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
   if (seen?.note.type === "state" && heardAt !== undefined) {
     const { term, leader } = seen.note;
     const role = leader === id ? "leader" : "follower";
-    events.push({ type: "state", at: Math.max(0, seen.at), replica: name, role, term, why: `as ${seen.name} saw it` });
+    events.push({ type: "state", at: Math.max(0, seen.at), replica: name, role, term, why: `as observed by ${seen.name}` });
   }
   if (isOlder !== true) {
-    const detail = heardAt === undefined ? "not running" : "it stopped answering";
+    const detail = heardAt === undefined ? "not running" : "it stopped responding";
     events.push({ type: "kill", at: heardAt ?? 0, replica: name, detail });
   }
   if (bornAt !== Number.POSITIVE_INFINITY) events.push({ type: "restart", at: bornAt, replica: name });

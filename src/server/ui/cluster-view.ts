@@ -89,7 +89,7 @@ export class ClusterView {
     const { dbSize, quotaBytes } = member.status();
     activity.observe(replica);
     const standing = activity.roleChanges.at(-1);
-    if (standing === undefined) throw new Error("observe leaves a role change");
+    if (standing === undefined) throw new Error("Activity.observe did not record a role");
     return {
       now: monotonicMs(),
       run: this.#run,

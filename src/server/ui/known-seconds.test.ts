@@ -16,7 +16,7 @@ function figures(run: string, from: number, to: number): MemberReport {
   return { now: to * 1000, run, standing, ...indexes, ...size, alarms: [], seconds, standings: [], links: [] };
 }
 
-test("a page gets all seconds, although another one has asked for the last ones only", () => {
+test("the activity cache merges a partial report with the earlier samples", () => {
   const known = withEarlier(figures("a", 98, 102), withEarlier(figures("a", 1, 100), undefined));
   assert.deepEqual(
     known.seconds.map(({ writes }) => writes),
@@ -29,7 +29,7 @@ test("a page gets all seconds, although another one has asked for the last ones 
   assert.deepEqual(lastOf(known.seconds, 0), []);
 });
 
-test("what is remembered is limited, and ends with a restart", () => {
+test("the activity cache is bounded, and is cleared when the member restarts", () => {
   assert.equal(withEarlier(figures("a", 301, 600), figures("a", 1, 300)).seconds.length, 320);
   assert.equal(withEarlier(figures("b", 1, 2), figures("a", 1, 300)).seconds.length, 2);
   assert.deepEqual([undefined, 400, 1e9].map(secondsMissing), [320, 3, 320]);

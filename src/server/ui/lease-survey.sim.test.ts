@@ -26,7 +26,7 @@ function counting<Result>(work: Steps<Result>): { readonly result: Result; reado
   }
 }
 
-test("among 100,000 leases, the last lock and the next to end are found, in many steps", () => {
+test("the lease survey finds a lock and the next leases to expire among 100,000 leases, in small steps", () => {
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id < 100_000n; id++) put(store, `services/host-${id}`, id);
   enter(store, "zzz/deploy", 100_000n);
@@ -68,7 +68,7 @@ test("contenders are recognized by decimal, padded and unsigned lease ids", () =
   assert.deepEqual(contestsIn(store), ["a: 1a +2"]);
 });
 
-test("of many locks, all are counted and the longest queues are listed", () => {
+test("the lease survey counts all locks, and lists those with the longest queues", () => {
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id <= 200n; id++) enter(store, `lock-${id}`, id);
   enter(store, "wanted", 1n, 2n);
@@ -76,7 +76,7 @@ test("of many locks, all are counted and the longest queues are listed", () => {
   assert.deepEqual([count, listed.length, listed.at(-1)?.name.bytes], [201, CONTESTS_LISTED_MAX, "wanted"]);
 });
 
-test("what the user may not read is neither listed nor counted", () => {
+test("the lease survey neither lists nor counts locks and leases that the user may not read", () => {
   const store = new Store(new MemoryEngine());
   enter(store, "mine", 1n);
   enter(store, "theirs", 2n);
@@ -85,7 +85,7 @@ test("what the user may not read is neither listed nor counted", () => {
   assert.deepEqual(finish(rankLeases(store, { isShown: (id) => id === 1n, rankOf: Number })), { count: 1, ids: [1n] });
 });
 
-test("a long key is cut, and marked so", () => {
+test("the lease survey truncates a long key, and marks it as truncated", () => {
   const store = new Store(new MemoryEngine());
   put(store, "k".repeat(5000), 1n);
   put(store, "other", 1n);

@@ -61,7 +61,7 @@ export class LeaseView {
     if (refusal !== undefined) throw authError(refusal);
     // The survey spans many event loop iterations, so its permission checks may be stale by now.
     if (store.phase === "replaced" || versionOf(member.auth) !== users)
-      throw new RpcError("unavailable", "the users or the store changed while the leases were read; retry");
+      throw new RpcError("unavailable", "the users or the store changed while the leases were being read; retry");
     return { ...survey, times };
   }
 

@@ -21,7 +21,7 @@ function append(sentAt: number): PeerMessage {
   };
 }
 
-test("what a member was is known, however long ago it became that", () => {
+test("the flight recorder keeps the last state change, however old it is", () => {
   const recorder = new Recorder();
   recorder.observe(follower);
   const vote = { type: "PreVoteResponse", from: "b", to: "a", term: 7, voteGranted: false } as const;
@@ -31,7 +31,7 @@ test("what a member was is known, however long ago it became that", () => {
   assert.ok(others.length < 12_000 && others.every(([type]) => type === "deliver"));
 });
 
-test("neither a sudden load nor thousands of calls that time out push out what was before", () => {
+test("a burst of messages or timed-out calls does not evict earlier flight recorder events", () => {
   const recorder = new Recorder();
   recorder.sent([{ type: "TimeoutNow", from: "a", to: "b", term: 7 }]);
   for (let count = 0; count < 20_000; count++) {
@@ -43,7 +43,7 @@ test("neither a sudden load nor thousands of calls that time out push out what w
   assert.ok(notes.length < 2000, `${notes.length} notes`);
 });
 
-test("when a load ends, all messages are kept again after a second or two", () => {
+test("the flight recorder stops sampling within two seconds after the load ends", () => {
   const recorder = new Recorder();
   for (let count = 0; count < 60_000; count++) recorder.received(append(5000 + count / 20));
   const before = recorder.recording().notes.length;

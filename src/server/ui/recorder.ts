@@ -139,7 +139,7 @@ export class Recorder {
       case "AppendEntriesResponse": {
         if (!this.#keepsAppend(message.sentAt)) return;
         const { success, matchIndex, sentAt } = message;
-        const text = success ? `has ${matchIndex}` : `refuses ${matchIndex}`;
+        const text = success ? `has ${matchIndex}` : `rejects ${matchIndex}`;
         return this.#add([type, monotonicMs(), peer, message.type, message.term, `${sentAt} ${matchIndex}`, text]);
       }
       case "PreVoteResponse":

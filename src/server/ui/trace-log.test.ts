@@ -26,7 +26,7 @@ function logAfter(entries: readonly Entry[], ends: readonly (readonly [index: nu
   return log;
 }
 
-test("an entry that the leader replaces has its own term, and then the leader's entry in its place", () => {
+test("the traced log shows a conflicting entry with its own term, until the leader overwrites it", () => {
   const entries: readonly Entry[] = [
     { index: 1, term: 1, type: "no-op" },
     entryOf(2, 1, put("a")),
@@ -63,7 +63,7 @@ test("an entry that the leader replaces has its own term, and then the leader's 
   );
 });
 
-test("of a log that grows quickly, only the newest entries are told", () => {
+test("the trace includes only the newest entries of a rapidly growing log", () => {
   const entries = Array.from({ length: 5000 }, (_, place) => entryOf(place + 1, 1, put(`key ${place}`)));
   const view = logAfter(entries, [
     [10, 1],
@@ -74,7 +74,7 @@ test("of a log that grows quickly, only the newest entries are told", () => {
   assert.equal(view.entries.at(-1)?.text, "put key 4999=…");
 });
 
-test("keys are named only up to the given index", () => {
+test("the traced log reveals keys only up to keysUpTo", () => {
   const entries = [entryOf(1, 1, put("open")), entryOf(2, 1, put("guarded"))];
   const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: 1 });
   const texts = [

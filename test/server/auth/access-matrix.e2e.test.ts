@@ -22,7 +22,7 @@ import { Secrets } from "./access-matrix/secrets.ts";
 import { isAnswered, send } from "./access-matrix/send.ts";
 import { learner, STATES } from "./access-matrix/states.ts";
 
-test("every RPC and every route has an expectation", () => {
+test("the access matrix covers every RPC and every HTTP route", () => {
   const requests = rpcRequests({ electionLeader: undefined, follower: 1n, third: 2n, unusedPeerUrls: ["", ""] });
   const covered = new Set(requests.map(({ method }) => grpcPath(method)));
   const missing = [...RPCS.map(grpcPath), ...GATEWAY_PATHS.values()].filter((path) => !covered.has(path));
@@ -31,7 +31,7 @@ test("every RPC and every route has an expectation", () => {
   assert.deepEqual(unknown, [], "add the route to access-matrix/calls.ts");
 });
 
-test("a secret is found in every encoding and at every alignment", () => {
+test("the leak detector finds a secret in every encoding and at every alignment", () => {
   const secrets = new Secrets();
   const key = Buffer.from(Array.from({ length: 32 }, (_, at) => 255 - 7 * at));
   secrets.add({ kind: "token key" }, key);
@@ -48,13 +48,13 @@ test("a secret is found in every encoding and at every alignment", () => {
 const states = skipInShortRun ? STATES.filter(({ name }) => name === "restored") : STATES;
 assert.notEqual(states.length, 0);
 
-describe("callers without the permission learn nothing and change nothing", { concurrency: 2 }, () => {
+describe("unauthorized callers can neither read secrets nor change the cluster", { concurrency: 2 }, () => {
   let total = 0;
   for (const state of STATES) {
     const { name, enter, tokenKinds } = state;
     const skip = states.includes(state) ? false : skipInShortRun;
     for (const tokenKind of tokenKinds)
-      test(`at a member that is ${name}, with ${tokenKind} tokens`, { skip }, async (t) => {
+      test(`access control holds on a member that is ${name}, with ${tokenKind} tokens`, { skip }, async (t) => {
         await using cluster = await GuardedCluster.create(tokenKind);
         const { results, faults } = await runMatrix(cluster, await enter(cluster));
         total += results.length;
@@ -81,7 +81,7 @@ for (const tokenKind of ["simple", "jwt"] as const)
     using byToken = new Connections(await rootByToken(cluster), portsOf(member));
     using byCertificate = new Connections(ROOT_BY_CERTIFICATE, portsOf(member));
 
-    await t.test("each read shows its secrets by every transport, and never a key or a password", async () => {
+    await t.test("root's reads return the marked data over every transport, but never a signing key or password", async () => {
       for (const connections of [byToken, byCertificate]) {
         const reads = calls.filter((call) => !call.expectation.changes && isPermitted(connections.caller, call));
         const results = await Promise.all(await sendAll(reads, connections, cluster.secrets));
@@ -99,11 +99,11 @@ for (const tokenKind of ["simple", "jwt"] as const)
       await eventually(`${call.name} by ${call.transport.name} has changed the cluster`, hasChanged);
     };
     const changes = calls.filter(({ expectation }) => expectation.changes);
-    await t.test("a put changes the cluster by every transport", async () => {
+    await t.test("root's put changes the cluster over every transport", async () => {
       for (const call of changes) if (call.name === "KV/Put") await change(call, byToken);
     });
-    await t.test("each change is noticed", async () => {
-      // A certificate outlives the new key for tokens.
+    await t.test("the access matrix detects the effect of each of root's writes", async () => {
+      // Use the certificate, because one of these calls rotates the token key.
       for (const call of changes.filter(({ transport }) => transport.name === "gRPC")) {
         if (call.name === "Cluster/MemberRemove") await third.kill(); // otherwise the harness reports its exit
         await change(call, byCertificate);

@@ -144,7 +144,7 @@ test("no secret is in the log, the access log, the metrics or an error", async (
   await member.stop();
   const output = [member.log, ...shown].join("\n");
 
-  assert.ok(isIn(TOLD, output), "the access log tells the key");
+  assert.ok(isIn(TOLD, output), "the access log contains the key");
   assert.match(output, /^etcd_server_has_leader 1$/m);
   assert.match(output, /--discovery-password is ignored/);
   assert.ok(output.includes('"--discovery-cacert=http://127.0.0.1:1,http://ann:***@127.0.0.1:2/ca"'));
@@ -152,6 +152,6 @@ test("no secret is in the log, the access log, the metrics or an error", async (
   const signatures = tokens.map((token) => token.split(".").at(-1) ?? token);
   for (const secret of [MARK, "$2a$04$", ...signatures, ...keys]) {
     const line = output.split("\n").find((one) => isIn(secret, one));
-    assert.equal(line, undefined, `${secret} is told`);
+    assert.equal(line, undefined, `${secret} was leaked`);
   }
 });

@@ -42,7 +42,7 @@ async function flood(count: number, send: (own: Channel, at: number) => Promise<
   return { isMostlyPending: () => answered < count / 2, [Symbol.dispose]: () => own.close() };
 }
 
-test("a put and a right password don't wait for wrong ones, for the same user or for unknown ones", async () => {
+test("a flood of failed logins blocks neither a put nor a valid login", async () => {
   using wrong = await flood(400, (own, at) =>
     callRpc(own, "Authenticate", { name: at % 2 === 0 ? "root" : `unknown${at}`, password: `wrong${at}` }),
   );
@@ -51,7 +51,7 @@ test("a put and a right password don't wait for wrong ones, for the same user or
   assert.ok(wrong.isMostlyPending());
 });
 
-test("500 clients of one user start together", async (t) => {
+test("500 clients can authenticate as the same user concurrently", async (t) => {
   // The timeouts allow for a busy machine, and are still too short for 500 hashes.
   const options = { endpoints: [url], dialTimeoutMs: 20_000, requestTimeoutMs: 20_000, dialKeepAliveTimeoutMs: 20_000 };
   const credentials = { user: ROOT.name, password: ROOT.password };

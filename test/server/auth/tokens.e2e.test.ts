@@ -32,7 +32,7 @@ async function withRoot(t: TestContext, { size, flags = [] }: { size: number; fl
   return { cluster, client, token };
 }
 
-test("`auth rotate-token-key` voids tokens at every member, also after a restart, and clients carry on", async (t) => {
+test("`auth rotate-token-key` durably invalidates tokens on all members, and clients reauthenticate", async (t) => {
   const { cluster, client, token } = await withRoot(t, { size: 3 });
   const { header } = await client.put("k", "before");
   const events = client.watch("k", { startRevision: header.revision })[Symbol.asyncIterator]();
@@ -53,7 +53,7 @@ test("`auth rotate-token-key` voids tokens at every member, also after a restart
   await requireVoid();
 });
 
-test("with --auth-token-ttl an idle token expires, also for the cluster page, and the client signs in again", async (t) => {
+test("with --auth-token-ttl, an idle token expires for the API and the web UI, and the client reauthenticates", async (t) => {
   const { cluster, client, token } = await withRoot(t, { size: 1, flags: ["--auth-token-ttl=2"] });
   await client.put("k", "before");
   await delay(2100); // polling with the token would extend its lifetime

@@ -61,7 +61,7 @@ async function addUser(member: MemberProcess, name: string): Promise<void> {
   await call(member, "UserGrantRole", { user: name, role: name }, root);
 }
 
-test("CVE-2026-33413: streams and JSON, too, need a user", async () => {
+test("CVE-2026-33413: streaming RPCs and the JSON gateway require authentication", async () => {
   const member = cluster.member(0);
   const channel = await Channel.connect(member.clientUrl);
   const streams = {
@@ -103,7 +103,7 @@ test("a user who is added at one member can sign in at the others at once, and u
   }
 });
 
-test("a permission that is revoked at one member is refused by one that was suspended meanwhile", async () => {
+test("a member that was paused during a revocation enforces the revocation when it resumes", async () => {
   const leader = cluster.member(await cluster.leader({ token: root }));
   const late = cluster.members.find((member) => member !== leader);
   assert.ok(late !== undefined);
@@ -122,7 +122,7 @@ test("a permission that is revoked at one member is refused by one that was susp
   await assert.rejects(call(late, "Range", { key: "ann" }, ann), DENIED);
 });
 
-test("a member that was suspended delivers nothing that was written after a permission was revoked", async () => {
+test("a paused member delivers no watch events that were written after a permission was revoked", async () => {
   const leader = cluster.member(await cluster.leader({ token: root }));
   const late = cluster.members.find((member) => member !== leader);
   assert.ok(late !== undefined);
@@ -163,7 +163,7 @@ test("CVE-2026-73500: a connection without a request is closed", async () => {
   assert.ok(cluster.members.every(({ isRunning }) => isRunning));
 });
 
-test("tokens survive the death of the leader, and the restart of all members", async () => {
+test("auth tokens stay valid after a leader crash and a full cluster restart", async () => {
   const leader = cluster.member(await cluster.leader({ token: root }));
   await addUser(leader, "ben");
   const ben = await signIn(leader, "ben");

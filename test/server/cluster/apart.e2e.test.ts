@@ -18,8 +18,8 @@ import {
 } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 
-describe("clusters stay apart", { concurrency: 2 }, () => {
-  test("neither copied settings, nor a copied volume, nor another token gets a member's place", async () => {
+describe("cluster isolation", { concurrency: 2 }, () => {
+  test("a process with copied settings, a copied volume or another cluster token cannot replace a member", async () => {
     await using cluster = await createAuto({});
     await cluster.startMembers();
     const [m1, m3] = [cluster.member(0), cluster.member(2)];
@@ -42,20 +42,20 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
     m3.addFlags("--initial-cluster-state=auto");
     await cluster.startMembers([m3]);
     for (const process of [empty, clone, foreign]) process.start();
-    await empty.logs(/the leader refuses: another process answers at/);
+    await empty.logs(/the leader rejected the join request: another process answers at/);
     await clone.logs(/is running, so this directory is a copy of its data/);
     await foreign.logs(/a cluster with another --initial-cluster-token/);
 
     await Promise.all([clone, foreign, full, m3].map((process) => process.kill()));
     const seen = full.log.length;
     full.start();
-    await empty.logs(/the leader refuses: it cannot call/);
+    await empty.logs(/the leader rejected the join request: it cannot call/);
     await eventually("the copy still waits", () => /is a copy/.test(full.log.slice(seen)));
     await cluster.startMembers([m3]);
     assert.deepEqual(await idsIn(client), before);
   });
 
-  test("a member moves by hand or by itself, and all move together", async () => {
+  test("peer URLs can change with member update, automatically, or on all members at once", async () => {
     await using cluster = await createAuto({});
     await cluster.startMembers();
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
@@ -85,7 +85,7 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
     assert.equal(await read(m2, "a"), "1");
   });
 
-  test("a forced member takes nothing from a living majority, and is ready only without it", async () => {
+  test("--force-new-cluster does not disturb a running majority, and is not ready while that majority runs", async () => {
     await using cluster = await createAuto({});
     await cluster.startMembers();
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
@@ -121,7 +121,7 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
     assert.equal(ids[1], ids[0]);
   });
 
-  test("of two members that are forced together, one is ready", async () => {
+  test("if two members use --force-new-cluster at the same time, only one becomes ready", async () => {
     await using cluster = await createAuto({ size: 2 });
     await cluster.startMembers();
     await Promise.all(cluster.members.map((member) => member.stop()));

@@ -7,14 +7,14 @@ import { describe, test } from "node:test";
 import { clientOf, createAuto, idsIn, read, wipe } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 
-describe("auto", { concurrency: 2 }, () => {
-  test("a cluster begins when all seeds run; with users, a lost disk is replaced under a new id", async () => {
+describe("--initial-cluster-state=auto", { concurrency: 2 }, () => {
+  test("a cluster bootstraps once all initial members run, and replaces a wiped member with auth enabled", async () => {
     await using cluster = await createAuto({});
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     for (const member of [m1, m2]) member.start();
-    await m1.logs(/no answer from peers that may have data/);
+    await m1.logs(/no response from peers that may have data/);
     await eventually("m1 waits only for m3", async () =>
-      assert.match(await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(), /no cluster yet, and waits for m3/),
+      assert.match(await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(), /no cluster yet, and is waiting for m3/),
     );
     assert.equal(existsSync(path.join(m1.dataDir, "member/identity.json")), false);
     m3.start();
@@ -42,7 +42,7 @@ describe("auto", { concurrency: 2 }, () => {
     );
   });
 
-  test("with certificates: one member grows to three; removed members return, running or not", async () => {
+  test("with peer TLS, one member grows to three, and members removed online or offline rejoin", async () => {
     await using cluster = await createAuto({ secure: true });
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     m1.addFlags(`--initial-cluster=m1=${m1.peerUrl}`);
@@ -57,7 +57,7 @@ describe("auto", { concurrency: 2 }, () => {
     await m3.stop();
     await eventually("m3 is removed", () => client.cluster.remove(before["m3"] ?? 0n));
     await cluster.startMembers([m3]);
-    assert.match(m3.log, /removed while it was away/);
+    assert.match(m3.log, /removed while it was offline/);
     const aside = path.join(m3.dataDir, `member.removed-${before["m3"]?.toString(16)}`);
     assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
     assert.notDeepEqual(readdirSync(path.join(aside, "wal")), []);
@@ -73,7 +73,7 @@ describe("auto", { concurrency: 2 }, () => {
     for (const member of [m2, m3]) assert.equal(await read(member, "a"), "1");
   });
 
-  test("a member that was added by hand takes that id and role", async () => {
+  test("a member that was added with member add takes the assigned ID and learner role", async () => {
     await using cluster = await createAuto({ size: 2, seeds: 1 });
     const [m1, m2] = [cluster.member(0), cluster.member(1)];
     await cluster.startMembers([m1]);
@@ -86,7 +86,7 @@ describe("auto", { concurrency: 2 }, () => {
     assert.deepEqual({ id, isLearner }, { id: member.id, isLearner: true });
   });
 
-  test("the only seed loses its disk: it finds the others, and begins no second cluster", async () => {
+  test("the only initial member rejoins after losing its disk, instead of bootstrapping a second cluster", async () => {
     await using cluster = await createAuto({ seeds: 1 });
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     await cluster.startMembers();
@@ -105,7 +105,7 @@ describe("auto", { concurrency: 2 }, () => {
     assert.equal(await read(m1, "a"), "1");
   });
 
-  test("only the secret authorizes joining, also on a port that accepts peers without it", async () => {
+  test("joining requires the peer secret, even with --peer-allow-insecure", async () => {
     await using cluster = await createAuto({ size: 2, seeds: 1, flags: ["--peer-allow-insecure"] });
     const [m1, m2] = [cluster.member(0), cluster.member(1)];
     await cluster.startMembers([m1]);
@@ -116,7 +116,7 @@ describe("auto", { concurrency: 2 }, () => {
     writeFileSync(otherSecret, "o".repeat(32));
     m2.addFlags(`--peer-secret-file=${otherSecret}`);
     m2.start();
-    await m2.logs(/it refuses: joining needs the secret/);
+    await m2.logs(/request rejected: joining needs the secret/);
     await using client = clientOf(m1);
     assert.deepEqual(Object.keys(await idsIn(client)), ["m1"]);
 

@@ -34,7 +34,7 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
     return { leader, leaderId, roaming, steady, [Symbol.asyncDispose]: close };
   }
 
-  test("hands over when it is slow, and its clients and probes leave it", async () => {
+  test("a leader with a slow disk transfers leadership, fails /readyz, and its clients fail over", async () => {
     await using parts = await scene();
     const { leader, leaderId, roaming } = parts;
     await using only = new Client({ endpoints: [leader.clientUrl] });
@@ -51,7 +51,7 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
 
   // After fast appends, the write that hangs may block the event loop itself. Both cases must cause a leader change.
   for (const isPooled of [true, false])
-    test(`is replaced when it hangs ${isPooled ? "in the thread pool" : "after quick appends"}`, async () => {
+    test(`a new leader is elected if a disk write hangs ${isPooled ? "in the thread pool" : "after fast appends"}`, async () => {
       await using parts = await scene();
       const { leader, leaderId, roaming, steady } = parts;
       await using watch = roaming.watch("session");

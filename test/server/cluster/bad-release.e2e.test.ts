@@ -18,7 +18,7 @@ function badRelease(): string {
   return checkout;
 }
 
-test("a release that can't open a sound store exits, nothing is replaced, and the rollback works", async () => {
+test("a buggy release that can't open an intact store exits without a repair, and can be rolled back", async () => {
   await using cluster = await createAuto({});
   await cluster.startMembers();
   const [other, member] = [cluster.member(0), cluster.member(2)];

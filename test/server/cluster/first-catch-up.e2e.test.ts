@@ -58,7 +58,7 @@ after(async () => {
   await cluster.stop();
 });
 
-test("an initial member that starts late answers no read from the history that it replays", async () => {
+test("an initial member that starts late serves no stale reads while it replays the log", async () => {
   const late = cluster.member(2);
   late.start();
   const ask = async (): Promise<void> => {
@@ -66,12 +66,12 @@ test("an initial member that starts late answers no read from the history that i
       const answer = await post(late, "kv/range", { ...READ, key: btoa("last") });
       return answer.includes('"header"') && answer;
     };
-    assert.match(await eventually("it answers a read", read, { intervalMs: 1 }), /"kvs"/);
+    assert.match(await eventually("the member serves a read", read, { intervalMs: 1 }), /"kvs"/);
   };
   await Promise.all([ask(), ask(), late.ready()]);
 });
 
-test("a learner refuses calls until its first catch-up, also after a restart, and then needs no majority", async () => {
+test("a learner rejects calls until its first catch-up, even after a restart, and then needs no quorum", async () => {
   const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
   await eventually(
     "the late member has reported its version",

@@ -29,13 +29,13 @@ async function assertStandsAside(member: MemberProcess): Promise<void> {
     assert.match(await fetchText(member, "/metrics"), /^keelson_member_waiting\{cause="forked"\} 1$/m),
   );
   assert.equal(await fetchText(member, "/livez"), "ok\n");
-  assert.match(await fetchText(member, "/readyz"), /its log has forked/);
+  assert.match(await fetchText(member, "/readyz"), /its log has diverged/);
   const range = { method: "POST", body: JSON.stringify({ key: btoa("owner"), serializable: true }) };
   assert.equal((await fetch(`${member.clientUrl}/v3/kv/range`, range)).status, 503);
 }
 
-describe("a forked member", { concurrency: 2 }, () => {
-  test("with auto it waits through an alarm and a restart, and joins again once a person has removed it", async () => {
+describe("a member whose log has diverged", { concurrency: 2 }, () => {
+  test("with auto, a diverged member waits through an alarm and a restart, and rejoins after member remove", async () => {
     await using cluster = await createAuto({ flags });
     const { a, c } = await fork(cluster);
     await assertStandsAside(c);
@@ -58,7 +58,7 @@ describe("a forked member", { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(c.dataDir).sort(), ["member", `member.forked-${id}`, "moved-aside"]);
   });
 
-  test("without auto it waits, too, and a restore or --force-new-cluster keeps its data", async () => {
+  test("without auto, a diverged member waits, and a restore or --force-new-cluster keeps its data", async () => {
     await using cluster = await Cluster.create({ product: "keelson", size: 3, flags });
     const { a, b, c } = await fork(cluster);
     await assertStandsAside(c);
@@ -71,6 +71,6 @@ describe("a forked member", { concurrency: 2 }, () => {
     c.addFlags("--force-new-cluster");
     await cluster.startMembers([c]);
     assert.equal(await read(c, "owner"), "before the restore");
-    assert.match(c.log, /--force-new-cluster overrides a safety mark/);
+    assert.match(c.log, /--force-new-cluster overrides a safety flag/);
   });
 });

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 
-test("a cluster of one takes writes while a second voter is added, has not started, and joins", async () => {
+test("a single-member cluster accepts writes before and after an added voter starts", async () => {
   await using cluster = await Cluster.start({ product: "keelson" });
   const second = await cluster.createJoiner("second");
   const first = cluster.member(0);

@@ -22,7 +22,7 @@ function unmount(directory: string): () => void {
 
 describe("late mounts", { concurrency: 2 }, () => {
   for (const state of ["auto", "new"])
-    test(`with the state ${state}, a member that waits starts over on its volume, and locks it`, async () => {
+    test(`with cluster state ${state}, a waiting member restarts on a late-mounted volume, and locks it`, async () => {
       await using cluster = await (state === "auto" ? createAuto({}) : Cluster.create({ product: "keelson", size: 3 }));
       await cluster.startMembers();
       const late = cluster.member(0);
@@ -32,7 +32,7 @@ describe("late mounts", { concurrency: 2 }, () => {
       const mount = unmount(late.dataDir);
       late.start();
       await eventually("the member waits", async () =>
-        assert.match(await fetchText(late, "/readyz"), /waits for m2, m3/),
+        assert.match(await fetchText(late, "/readyz"), /waiting for m2, m3/),
       );
       mount();
       await late.logs(/has changed while this member was using it/);
@@ -48,7 +48,7 @@ describe("late mounts", { concurrency: 2 }, () => {
       assert.match(stderr, /is in use by process/);
     });
 
-  test("a member whose --wal-dir is empty keeps looking, although a leader would replace it", async () => {
+  test("a member whose --wal-dir is empty waits for the mount instead of being replaced immediately", async () => {
     await using cluster = await createAuto({});
     const late = cluster.member(0);
     const walDir = `${cluster.directory}/wal`;

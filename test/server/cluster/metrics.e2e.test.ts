@@ -21,7 +21,7 @@ async function sum(members: readonly MemberProcess[], name: string, labels = "")
   return series.length === 0 ? Number.NaN : series.reduce((total, line) => total + Number(line.split(" ").at(-1)), 0);
 }
 
-test("leases, watches, compactions and calls", async () => {
+test("metrics count leases, watch events, compactions and RPCs", async () => {
   const member = cluster.member(0);
   const own = (name: string, labels?: string) => sum([member], name, labels);
   await using client = new Client({ endpoints: [member.clientUrl] });
@@ -52,7 +52,7 @@ test("leases, watches, compactions and calls", async () => {
   assert.equal(await own("etcd_cluster_version", '"3.5"'), 1);
 });
 
-test("the traffic of HTTP/1.1 clients, and the bytes of the log", async () => {
+test("metrics count HTTP/1.1 client traffic and WAL bytes", async () => {
   const member = cluster.member(1);
   const key = Buffer.from("large").toString("base64");
   await postToGateway(member, "kv/put", { key, value: Buffer.alloc(100_000).toString("base64") });
@@ -63,13 +63,13 @@ test("the traffic of HTTP/1.1 clients, and the bytes of the log", async () => {
   }
 });
 
-test("a peer that is lost, and then needs a snapshot", async () => {
+test("metrics report a disconnected peer and its snapshot transfer", async () => {
   const away = cluster.member(((await cluster.leader()) + 1) % 3);
   const others = cluster.members.filter((member) => member !== away);
   await away.kill();
-  await eventually("both have lost it", async () => (await sum(others, "etcd_network_active_peers", "} 0")) === 0);
+  await eventually("the peer is inactive", async () => (await sum(others, "etcd_network_active_peers", "} 0")) === 0);
   await eventually(
-    "both have counted it",
+    "both members have counted the disconnect",
     async () => (await sum(others, "etcd_network_disconnected_peers_total")) >= 2,
   );
 

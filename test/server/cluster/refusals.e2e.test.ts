@@ -7,7 +7,7 @@ import { eventually } from "../../support/eventually.ts";
 import { Channel } from "../../support/wire/channel.ts";
 import { callRpc } from "../../support/wire/rpcs.ts";
 
-test("a request that no leader has accepted is definitely refused", async (t) => {
+test("a member without a leader rejects writes with a definite error", async (t) => {
   const flags = ["--heartbeat-interval=50", "--election-timeout=500"];
   const cluster = await Cluster.start({ product: "keelson", size: 2, flags });
   t.after(() => cluster.stop());

@@ -50,8 +50,8 @@ const DAMAGES: Readonly<Record<string, (directory: string) => void>> = {
 
 const setAside = ({ dataDir }: MemberProcess) => readdirSync(dataDir).filter((name) => name.startsWith("member."));
 
-describe("repairs", { concurrency: 2 }, () => {
-  test("a damaged member is replaced, and keeps its files; without a majority it waits, and alone it exits", async () => {
+describe("automatic member repair", { concurrency: 2 }, () => {
+  test("a corrupt member is quarantined and replaced, waits without a quorum, and exits if it has no peers", async () => {
     await using cluster = await createAuto({});
     await cluster.startMembers();
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
@@ -99,16 +99,16 @@ describe("repairs", { concurrency: 2 }, () => {
     assert.deepEqual(setAside(only), []);
   });
 
-  test("a start without auto says that it overrides the mark of an older volume", async () => {
+  test("starting without auto warns that it overrides the rolled-back flag in the identity file", async () => {
     await using cluster = await Cluster.start({ product: "keelson" });
     const member = cluster.member(0);
     await member.stop();
     MemberRecord.open(path.join(member.dataDir, "member", "identity.json"))?.foundUnfit("rolled-back");
     await cluster.startMembers();
-    await member.logs(/overrides a safety mark in identity\.json: the log lacks entries/);
+    await member.logs(/overrides a safety flag in identity\.json: the log lacks entries/);
   });
 
-  test("an older volume, a CORRUPT leader and a machine with a new name are replaced", async () => {
+  test("a rolled-back member, a leader with a CORRUPT alarm and a renamed machine are replaced", async () => {
     await using cluster = await createAuto({ flags: ["--cluster-size=3", "--election-timeout=2000"] });
     await cluster.startMembers();
     const [leader, follower, other] = await leaderFirst(cluster);
@@ -133,7 +133,7 @@ describe("repairs", { concurrency: 2 }, () => {
       async () => (await fetch(`${other.clientUrl}/v3/maintenance/alarm`, alarm)).ok,
     );
     assert.equal(await fetchText(other, "/readyz/data_corruption"), "ok\n");
-    await leader.logs(/moved the data of the removed member aside/);
+    await leader.logs(/quarantined the data of the removed member/);
     await leader.ready();
     await write(leader, "after the alarm");
 

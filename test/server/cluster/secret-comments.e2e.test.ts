@@ -16,7 +16,7 @@ function writeSecrets(member: MemberProcess, ...lines: readonly string[]): void 
   writeFileSync(member.flag("peer-secret-file"), `${lines.join("\n")}\n`);
 }
 
-test("members that share only a comment are upgraded in turn; then it admits no newcomer", {
+test("members that share only a comment line as their secret can be upgraded, but no member can join with it", {
   skip: skipWithout(RELEASE),
 }, async () => {
   await using cluster = await Cluster.create({ product: "keelson", size: 3 });
@@ -40,13 +40,13 @@ test("members that share only a comment are upgraded in turn; then it admits no 
 
   for (const member of [m1, m2]) {
     await restart(member);
-    await member.logs("line 1: a # comment admits no new member");
+    await member.logs("line 1: a # comment cannot be used to join");
   }
-  assert.doesNotMatch(m1.log + m2.log, /another secret|Ansible/);
+  assert.doesNotMatch(m1.log + m2.log, /(another|a different) secret|Ansible/);
 
   // The joining member runs the old release, which authenticates with the comment.
   newcomer.start();
-  await eventually("the request to join is refused", () => (m1.log + m2.log).includes("it proves only a # line"));
+  await eventually("the request to join is refused", () => (m1.log + m2.log).includes("only with a comment line"));
   await newcomer.kill();
   assert.equal((await client.cluster.members()).length, 2);
 

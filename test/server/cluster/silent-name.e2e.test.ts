@@ -32,7 +32,7 @@ done
 until "$1" put a 1 --endpoints lost:32379,m2:22379; do sleep 0.2; done
 for member in $members; do kill $member; wait $member; echo "exit status $?"; done`;
 
-test("a silent name neither keeps two members apart, nor delays their exit or that of a command", { skip }, () => {
+test("an unanswered DNS query neither blocks other peers nor delays the exit of members or the CLI", { skip }, () => {
   const cwd = temporaryDirectory();
   const ca = issueCa("ca");
   const { cert, key } = issueLeaf("member", { hosts: ["lost", "m1", "m2"] }, ca);

@@ -12,7 +12,7 @@ const BYTES_PER_MS = 460;
 /** Simulates a packet above the path MTU: a connection drops all data from this marker onwards. */
 const LOST = "too large for the path";
 
-test("a put that fills the links for longer than an election timeout costs no election, and is sent once", async (t) => {
+test("a put that saturates the links beyond the election timeout causes no election, and is sent once", async (t) => {
   const flags = ["--election-timeout=2000"];
   const cluster = await Cluster.create({ product: "keelson", size: 3, proxied: true, flags });
   t.after(() => cluster.stop());

@@ -36,7 +36,7 @@ async function requireEqualStores(endpoints: readonly string[]): Promise<void> {
   assert.equal(new Set(hashes).size, 1, `hashes ${hashes.join(", ")}`);
 }
 
-test("a write at one member is visible at all, also after kill -9 of the leader", async () => {
+test("a write on one member is visible on all members, even after kill -9 of the leader", async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("a", "1");
   for (const endpoint of cluster.clientUrls) {
@@ -66,7 +66,7 @@ test("move-leader at a follower names the endpoint of the leader", async () => {
   );
 });
 
-test("a leader that is stopped hands over first", async () => {
+test("a leader transfers leadership before it shuts down", async () => {
   const position = await cluster.leader();
   const leader = cluster.member(position);
   assert.equal(await leader.stop(), 0);
@@ -77,7 +77,7 @@ test("a leader that is stopped hands over first", async () => {
   await leader.ready();
 });
 
-test("a fourth member joins with the leader's store, leads one that never heard of it, and is removed", async () => {
+test("a fourth member joins by snapshot, leads a member that missed its addition, and is removed", async () => {
   await using client = new Client({ endpoints: cluster.clientUrls, requestTimeoutMs: 30_000 });
   // Write more entries than the log retains, so that the new member needs a snapshot.
   for (let round = 0; round < 28; round++) {
@@ -106,16 +106,16 @@ test("a fourth member joins with the leader's store, leads one that never heard 
   cpSync(directory, `${directory}-before`, { recursive: true });
   fourth.start();
   await eventually("it is removed", () => client.cluster.remove(member.id));
-  assert.equal(await fourth.ended(), 0, "a removed member ends");
+  assert.equal(await fourth.ended(), 0, "a removed member exits");
   assert.equal((await client.cluster.members()).length, 3);
   rmSync(directory, { recursive: true });
   renameSync(`${directory}-before`, directory);
   fourth.start();
-  assert.equal(await fourth.ended(), 0, "one that was down during its removal learns of it from its peers");
+  assert.equal(await fourth.ended(), 0, "a member that was down during its removal learns of it from its peers");
   assert.doesNotMatch(readFileSync(path.join(directory, "member", "identity.json"), "utf8"), /"removed": true/);
 });
 
-test("after a power cut a member with an empty disk does not vote for a new beginning; it waits, then says what to do", async () => {
+test("after a full outage, a wiped member waits instead of bootstrapping, and then exits with advice", async () => {
   const [wiped, witness, late] = cluster.members;
   assert.ok(wiped !== undefined && witness !== undefined && late !== undefined);
   await Promise.all(cluster.members.map((member) => member.kill()));
@@ -134,7 +134,7 @@ test("after a power cut a member with an empty disk does not vote for a new begi
   );
 });
 
-test("a member that is to join a cluster exits if no peer answers", async () => {
+test("a joining member exits if no peer responds", async () => {
   await using unstarted = await Cluster.create({ product: "keelson" });
   const { flags } = await unstarted.createJoiner("m2");
   const { status, stderr } = await runKeelson(["serve", ...flags]);

@@ -163,7 +163,7 @@ async function startMember(t: TestContext) {
 const portOf = (url: string): number => Number(new URL(url).port);
 const roundTrip = (url: string) => async () => (await fetch(url, { method: "HEAD" })).status;
 
-test(`a member outlives connections that end anywhere, and reports no internal error (${replay})`, async (t) => {
+test(`a member survives connections that are cut at any byte, without internal errors (${replay})`, async (t) => {
   const { member, ports, ca } = await startMember(t);
   const settle = roundTrip(`${member.clientUrl}/version`);
   const plain = [ports.client, ports.client, ports.client, ports.peer, ports.metrics].map((port) => ({ port, settle }));
@@ -174,7 +174,7 @@ test(`a member outlives connections that end anywhere, and reports no internal e
   assert.deepEqual(member.log.match(/^.*("level":"(error|fatal)"|Warning:).*$/gm) ?? [], []);
 });
 
-test(`the page server outlives connections that end anywhere (${replay})`, async (t) => {
+test(`the page server survives connections that are cut at any byte (${replay})`, async (t) => {
   const site = await serveSite({ page: "trace.html", files: [import.meta.filename] });
   t.after(() => site.close());
   const settle = roundTrip(site.url);

@@ -20,7 +20,7 @@ function membersIn(directory: string): readonly number[] {
     .map(Number.parseFloat);
 }
 
-test("a killed member comes back with its data; SIGINT stops all cleanly", async () => {
+test("keelson dev restarts a killed member with its data, and stops cleanly on SIGINT", async () => {
   await using dev = await DevProcess.start();
   const endpoints = dev.clientUrls;
   await dev.prints(/ready, m[123] is the leader/, { on: "output" });
@@ -43,14 +43,14 @@ test("a killed member comes back with its data; SIGINT stops all cleanly", async
   assert.match(elsewhere.output, /uses the ports \d+, \d+, \d+; start it without --base-port and --ports/);
 });
 
-test("a signal ends the command before the time of --for", async () => {
+test("keelson dev exits on a signal before --for has elapsed", async () => {
   await using dev = await DevProcess.start({ flags: ["--for=1000000"] });
   await dev.prints(/Ctrl-C stops/, { on: "output" });
   dev.kill("SIGTERM");
   assert.equal(await dev.ended(), 0);
 });
 
-test("a second start names the running cluster; members do not outlive a command that is killed", async () => {
+test("a second keelson dev reports the running cluster, and members exit when keelson dev is killed", async () => {
   await using dev = await DevProcess.start();
   await dev.prints(/ready, m[123] is the leader/, { on: "output" });
   const pids = dev.memberPids;
@@ -66,14 +66,14 @@ test("a second start names the running cluster; members do not outlive a command
   await processesExit(pids);
 });
 
-test("members do not outlive a command that is killed before they have begun", async () => {
+test("members exit if keelson dev is killed during their startup", async () => {
   await using dev = await DevProcess.start();
   await eventually("a member is spawned", () => membersIn(dev.directory).length > 0);
   dev.kill("SIGKILL");
   await processesExit(membersIn(dev.directory));
 });
 
-test("a mistake ends it with one line", async () => {
+test("keelson dev reports invalid flags in one line", async () => {
   const directory = temporaryDirectory();
   const port = await freeBasePort();
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
@@ -88,14 +88,14 @@ test("a mistake ends it with one line", async () => {
   }
 });
 
-test("members that refuse their flags are not started again", async () => {
-  await using dev = await DevProcess.start({ flags: ["--once", "--"] }); // the second one is no flag of a member
+test("keelson dev does not restart members that reject their flags", async () => {
+  await using dev = await DevProcess.start({ flags: ["--once", "--"] }); // "--" is not a valid member flag
   assert.equal(await dev.ended(), 1);
   assert.match(dev.output, /m\d cannot start: keelson: "--" is not a flag/);
   assert.doesNotMatch(dev.output, /restarting/);
 });
 
-test("--tls creates certificates, and the commands that it prints use them; the next start needs no flag", async () => {
+test("keelson dev --tls creates certificates, prints commands that use them, and keeps TLS on restart", async () => {
   await using dev = await DevProcess.start({ flags: ["--tls"] });
   await dev.prints(/Ctrl-C stops/, { on: "output" });
   const [, forBrowser = "false"] = /\/ui\/\n.*must first trust \S+ca\.crt.*\n +(openssl .*)/.exec(dev.output) ?? [];
@@ -112,7 +112,7 @@ test("--tls creates certificates, and the commands that it prints use them; the 
   assert.match(again.output, /https:/);
 });
 
-test("a cluster without TLS does not get it later", async () => {
+test("keelson dev rejects --tls for a cluster that was created without it", async () => {
   await using dev = await DevProcess.start({ flags: ["--once"] });
   assert.equal(await dev.ended(), 0);
   const secure = new DevProcess(dev.directory, { flags: ["--tls"] });

@@ -18,14 +18,14 @@ function serve({ before = "", flags = "", after = "" }): string {
   return stdout.trim();
 }
 
-describe("0.0.0.0", { skip: withoutNamespaces || skipWithout("curl") }, () => {
-  test("serves clients, peers and metrics over both families", () => {
+describe("listening on 0.0.0.0", { skip: withoutNamespaces || skipWithout("curl") }, () => {
+  test("0.0.0.0 serves clients, peers and metrics over both IPv4 and IPv6", () => {
     const flags = "--listen-peer-urls=http://0.0.0.0:2380 --listen-metrics-urls=http://0.0.0.0:2381";
     const urls = ["127.0.0.1", "[::1]"].flatMap((host) => [2379, 2380, 2381].map((port) => `${host}:${port}/version`));
     assert.equal(serve({ flags, after: `curl -gsS ${urls.join(" ")}` }).match(/etcdserver/g)?.length, 6);
   });
 
-  test("leaves IPv6 to a URL that names an address; the backlog is the kernel's maximum", () => {
+  test("an explicit IPv6 URL replaces the IPv6 wildcard, and the backlog is the kernel's maximum", () => {
     const sockets = serve({
       before: "echo 3000 >/proc/sys/net/core/somaxconn",
       flags: "--listen-client-urls=http://0.0.0.0:2379,http://[::1]:2379",
@@ -34,13 +34,13 @@ describe("0.0.0.0", { skip: withoutNamespaces || skipWithout("curl") }, () => {
     assert.deepEqual(sockets.split("\n").sort(), ["0.0.0.0:2379 3000", "[::1]:2379 3000"]);
   });
 
-  test("warns and serves IPv4 if another program has the port for IPv6", () => {
+  test("a member warns and serves only IPv4 if the IPv6 port is in use", () => {
     const before = `"$2" -e 'http.createServer((_, response) => response.end()).listen(2379, "::1")' &
       until curl -gs '[::1]:2379'; do sleep 0.1; done`;
     assert.match(serve({ before, after: "cat log" }), /cannot listen on IPv6/);
   });
 
-  test("needs no IPv6", () => {
+  test("a member starts without a warning if IPv6 is disabled", () => {
     const before = "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6";
     assert.doesNotMatch(serve({ before, after: "cat log" }), /IPv6/);
   });

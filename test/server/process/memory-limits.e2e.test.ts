@@ -36,7 +36,7 @@ function neededMib({ status, log }: { readonly status: unknown; readonly log: st
 }
 
 for (const flag of ["-v", "-d"]) {
-  test(`under a low ulimit ${flag} a member names the limit under which it serves`, onLinux, async (t) => {
+  test(`under a low ulimit ${flag}, a member reports the limit that it needs, and runs with that limit`, onLinux, async (t) => {
     const { start, connect } = await limited(t);
     const mib = neededMib(await start(`ulimit ${flag} 100000`));
     const { status, log } = await start(`ulimit ${flag} ${mib * 1024}`);
@@ -50,7 +50,7 @@ for (const flag of ["-v", "-d"]) {
 }
 
 test(
-  "in a small container writes stop in time; a smaller heap refuses that store and its backup",
+  "writes stop before a container's memory limit, and a smaller heap rejects that store and its backup",
   onLinux,
   async (t) => {
     const { start, connect, clientUrl, directory } = await limited(t);

@@ -50,7 +50,7 @@ test("gRPC and JSON see the same store, and a restart keeps it", async () => {
   assert.equal((await client.getKey("greeting"))?.version, 2);
 });
 
-test("defrag gives back what a compaction just before it has freed", async () => {
+test("defragmentation reclaims the space freed by an immediately preceding compaction", async () => {
   await using client = new Client({ endpoints: [url()] });
   const value = Buffer.alloc(100_000, "x");
   for (let version = 0; version < 100; version++) await client.put("large", value);
@@ -62,7 +62,7 @@ test("defrag gives back what a compaction just before it has freed", async () =>
   assert.ok(after < 1_000_000, `${dbSize} bytes before, ${after} after`);
 });
 
-test("health, version, and the caller's host and origin", async () => {
+test("a member serves the health and version endpoints, and checks the Host and Origin headers", async () => {
   assert.deepEqual(await (await fetch(`${url()}/health`)).json(), { health: "true", reason: "" });
   assert.equal(await (await fetch(`${url()}/readyz`)).text(), "ok\n");
   assert.match(await (await fetch(`${url()}/livez?verbose`)).text(), /^\[\+\]serializable_read ok$/m);
@@ -80,7 +80,7 @@ test("health, version, and the caller's host and origin", async () => {
   assert.equal((await fetch(`${url()}/v3/kv/put`, foreign)).status, 403, "a web page must not write");
 });
 
-test("every metric that etcd's alerts and dashboards name is there, with real values", async () => {
+test("a member exports every metric that etcd's alerts and dashboards use, with real values", async () => {
   await using client = new Client({ endpoints: [url()] });
   const value = async (name: string): Promise<number | undefined> => {
     const text = await (await fetch(`${url()}/metrics`)).text();
@@ -153,11 +153,11 @@ test("a failure to start is reported in one line, with status 2", async () => {
   const logInFile = [...flags(client, peer, third), `--wal-dir=${path.join(dataDir, "member", "identity.json")}`];
   await refused(logInFile, /^keelson: --data-dir \S+: cannot lock \S+: ENOTDIR: not a directory/);
   await refused(["serve", "--snapshot-count=none"], /--snapshot-count is "none"; allowed: an integer from 0/);
-  await refused(["serve", "--cert-file=a.pem"], /--cert-file and --key-file are needed together/);
+  await refused(["serve", "--cert-file=a.pem"], /--cert-file and --key-file must be set together/);
   await refused(["serve", "--nonsense"], /there is no flag --nonsense/);
 });
 
-test("a member whose log is gone does not forget what it promised", async () => {
+test("a member refuses to start if its WAL is missing", async () => {
   const member = cluster.member(0);
   await member.kill();
   const wal = path.join(cluster.directory, "m1", "member", "wal");

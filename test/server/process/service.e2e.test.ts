@@ -67,7 +67,7 @@ test("an abstract socket is notified by systemd-notify, with a warning that name
   await received(/^READY=1 from/);
 });
 
-test("a member that can't notify says so, and keeps running", async (t) => {
+test("a member that can't notify systemd logs a warning and keeps running", async (t) => {
   const { member, logged } = await serve(t, { NOTIFY_SOCKET: path.join(temporaryDirectory(), "missing") });
   await logged(/"warn".*use Type=exec/);
   member.kill("SIGTERM");

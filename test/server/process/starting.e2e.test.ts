@@ -21,14 +21,14 @@ async function get(url: string): Promise<string> {
   return `${response.status} ${await response.text()}`;
 }
 
-test("a member that waits for its peers is alive and not ready, says why, and clients go elsewhere", async () => {
+test("a member that is waiting for peers is live but not ready, reports why, and clients fail over", async () => {
   await using cluster = await Cluster.create({ product: "keelson", size: 2 });
   await using other = await Cluster.start({ product: "keelson" });
   const member = cluster.member(0);
   const metricsUrl = `http://127.0.0.1:${await freePorts(1)}`;
   member.addFlags("--listen-metrics-urls", metricsUrl);
   member.start();
-  const reason = "the member is starting: its data directory is empty, and it waits for m2 of --initial-cluster";
+  const reason = "the member is starting: its data directory is empty, and it is waiting for m2 of --initial-cluster";
   for (const url of [member.clientUrl, metricsUrl]) {
     assert.equal(await get(`${url}/livez`), "200 ok\n");
     assert.match(await get(`${url}/readyz`), /^503 .*linearizable_read failed: the member is starting/s);
@@ -50,7 +50,7 @@ test("a member that waits for its peers is alive and not ready, says why, and cl
   assert.match(await get(`${metricsUrl}/metrics`), /^etcd_server_id\{server_id="[0-9a-f]+"\} 1$/m);
 });
 
-test("a member that reads its data is alive and not ready, and says why", async () => {
+test("a member that is loading its data is live but not ready, and reports why", async () => {
   await using cluster = await Cluster.start({ product: "keelson" });
   const member = cluster.member(0);
   await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000 });

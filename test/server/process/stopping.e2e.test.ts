@@ -50,7 +50,7 @@ async function silentPeer(t: TestContext): Promise<SilentPeer> {
   };
 }
 
-test("a member that is stopped ends, although a peer answers its call just then", async (t) => {
+test("a member exits on SIGTERM even if a peer completes a handshake during the shutdown", async (t) => {
   const peer = await silentPeer(t);
   const cluster = await Cluster.start({ product: "keelson" });
   t.after(() => cluster.stop());
@@ -64,7 +64,7 @@ test("a member that is stopped ends, although a peer answers its call just then"
   assert.equal(await member.ended(), 0);
 });
 
-test("a member that waits for its peers before it has begun ends at once, and starts again later", async (t) => {
+test("a member that is waiting for peers during bootstrap exits immediately on SIGTERM, and can restart", async (t) => {
   const peer = await silentPeer(t);
   const cluster = await Cluster.create({ product: "keelson" });
   t.after(() => cluster.stop());

@@ -58,7 +58,7 @@ async function fill(member: MemberProcess, count: number, valueBytes: number): P
 describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, async () => {
   const { directory: old } = await buildRelease(RELEASE);
 
-  test("can be rolled back after a defragmentation and a snapshot, until the last member is upgraded", async () => {
+  test("a 0.5.0 upgrade can be rolled back after a defragmentation and a snapshot, until it is complete", async () => {
     const flags = ["--max-log-bytes=1048576"];
     await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old, flags });
     const [member, other] = [cluster.member(0), cluster.member(1)];
@@ -76,7 +76,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     assert.deepEqual(await hashOf(member), await hashOf(other));
   });
 
-  test("survives a crash at each step of its conversion", { skip: skipWithout("strace") }, async () => {
+  test("the conversion to SQLite survives a crash at each step", { skip: skipWithout("strace") }, async () => {
     await using cluster = await Cluster.start({ product: "keelson", checkout: old });
     const member = cluster.member(0);
     await fill(member, 100, 1000);
@@ -99,7 +99,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     assert.deepEqual(await hashOf(member), hash);
   });
 
-  test("has its disk monitored during a conversion that hangs", { skip: skipWithout("strace") }, async () => {
+  test("a hung disk is detected during the conversion to SQLite", { skip: skipWithout("strace") }, async () => {
     await using cluster = await Cluster.start({ product: "keelson", checkout: old });
     const member = cluster.member(0);
     // With -D, the member remains the child process, and killing strace ends the hang.
@@ -112,7 +112,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     await member.logs("converted the store");
   });
 
-  test("is rejected by 0.5.0 once it is converted, and a backup is the way back", async () => {
+  test("0.5.0 rejects a converted store, but can restore a backup of it", async () => {
     await using cluster = await Cluster.start({ product: "keelson", checkout: old });
     const member = cluster.member(0);
     await fill(member, 100, 1000);
@@ -141,7 +141,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     assert.deepEqual(await hashOf(member), hash);
   });
 
-  test("keeps serving from lmdb until its copy fits", { skip: withoutNamespaces }, () => {
+  test("a member keeps serving from lmdb until the disk has space for the conversion", { skip: withoutNamespaces }, () => {
     const program = `
       import assert from "node:assert/strict";
       import fs from "node:fs";
@@ -171,7 +171,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
 
   const linux = { skip: process.platform !== "linux" && "needs Linux" };
 
-  test("is not converted by a shared member while a process of 0.5.0 is attached", linux, async (t) => {
+  test("a shared member does not convert its store while a 0.5.0 process is attached", linux, async (t) => {
     t.mock.method(console, "error", () => undefined);
     const openOf = async (directory: string): Promise<typeof open> =>
       (await import(path.join(directory, "dist/library/embedded/index.js"))).open;

@@ -23,7 +23,7 @@ function writeBackup(file: string): void {
   writeFileSync(file, Buffer.concat([pages, createHash("sha256").update(pages).digest()]));
 }
 
-test("a member with other data raises the alarm CORRUPT when it starts", async () => {
+test("a member whose data differs from its peers' raises the CORRUPT alarm at startup", async () => {
   await using cluster = await Cluster.create({ product: "keelson", size: 3 });
   const file = path.join(cluster.directory, "backup");
   writeBackup(file);

@@ -34,7 +34,7 @@ function saveBackup(member: CheckedMember): Promise<Outcome> {
   return runKeelson(["snapshot", "save", file, "--data-dir", member.process.dataDir]);
 }
 
-test("the commits of a damaged WAL are replayed from the Raft log, also for an offline backup", async () => {
+test("commits in a corrupt SQLite WAL are replayed from the Raft log, at startup and for an offline backup", async () => {
   await using member = await CheckedMember.start();
   await member.write(4 * MIB);
   await member.growSqliteWal(4 * MIB);
@@ -49,7 +49,7 @@ test("the commits of a damaged WAL are replayed from the Raft log, also for an o
   }
 });
 
-test("a damaged WAL whose commits the Raft log no longer has is an error, also for an offline backup", async () => {
+test("a corrupt SQLite WAL fails startup and offline backup if the Raft log no longer has its commits", async () => {
   await using member = await CheckedMember.start({ flags: ["--snapshot-count=10"] });
   await member.write(4 * MIB);
   await member.growSqliteWal(4 * MIB);

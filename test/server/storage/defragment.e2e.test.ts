@@ -5,7 +5,7 @@ import { systemClock } from "../../../src/db/adapters/index.ts";
 import { ReplicatedMember } from "../../../src/db/member/index.ts";
 import { leaderOf, put, started } from "../../db/replica/scenario.ts";
 
-test("defragmenting waits for a long command and its commit, instead of doing the rest of them at once", async () => {
+test("defragmentation waits for a long-running command and its commit, instead of finishing them synchronously", async () => {
   const cluster = started({ voters: 1, limits: { stepUnits: 400, commitRows: 20 } });
   const host = leaderOf(cluster);
   const { replica } = host;

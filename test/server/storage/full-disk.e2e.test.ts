@@ -27,7 +27,7 @@ function tearLog(dataDir: string): void {
   writeFileSync(last, readFileSync(last).fill(1, statSync(last).size - 1));
 }
 
-test("a member with a full disk exits, serves reads after a restart, resumes when there is room, and loses nothing", async () => {
+test("a member with a full disk exits, restarts read-only, resumes when space is freed, and loses no data", async () => {
   await using cluster = await Cluster.create({ product: "keelson", flags: ["--election-timeout=500"] });
   const member = cluster.member(0);
   const start = (blocksMax: number): void => {

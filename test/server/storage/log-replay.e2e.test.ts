@@ -9,7 +9,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { postToGateway } from "../../support/wire/gateway.ts";
 
-test("a store from before the first user is not served without a user while the log is replayed", async () => {
+test("a store that predates authentication serves no unauthenticated reads during log replay", async () => {
   await using cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });
   const member = cluster.member(0);
   const { store } = dataLayout({ dataDir: member.dataDir, walDir: undefined });

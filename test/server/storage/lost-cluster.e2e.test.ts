@@ -37,7 +37,7 @@ function save(file: string): string {
   });
 }
 
-test("snapshot save --data-dir saves all that was acknowledged, without any member, and changes nothing", () => {
+test("snapshot save --data-dir saves all acknowledged writes offline, without changing the data", () => {
   const file = path.join(path.dirname(dataDir), "backup.db");
   assert.match(save(file), new RegExp(`: ${KEYS} keys, revision ${KEYS + 1}\n$`));
   const first = readFileSync(file);
@@ -57,7 +57,7 @@ test("snapshot save warns that the backup of a member without a leader may be ou
   assert.match(stderr, /warning: the member has no leader/);
 });
 
-test("--force-new-cluster keeps all that was acknowledged, takes writes, and is obeyed once", async () => {
+test("--force-new-cluster keeps all acknowledged writes, accepts new writes, and applies only once", async () => {
   const { flags } = survivor;
   survivor.flags = [...flags, "--force-new-cluster"];
   for (const round of [1, 2]) {
@@ -71,6 +71,6 @@ test("--force-new-cluster keeps all that was acknowledged, takes writes, and is 
     await survivor.kill();
   }
   const { log } = survivor;
-  assert.equal(log.match(/the only one of its cluster now/g)?.length, 1);
-  assert.equal(log.match(/obeyed before and is ignored/g)?.length, 1);
+  assert.equal(log.match(/is now a single-member cluster/g)?.length, 1);
+  assert.equal(log.match(/already applied and is ignored/g)?.length, 1);
 });

@@ -7,7 +7,7 @@ import { eventually } from "../../support/eventually.ts";
 
 const MIB = 1024 * 1024;
 
-test("ten times the quota is written, and then the members shrink their files", async () => {
+test("compaction under pressure allows writing ten times the quota, and the files shrink afterwards", async () => {
   const flags = [`--quota-backend-bytes=${4 * MIB}`, "--auto-compaction-under-pressure"];
   await using cluster = await Cluster.start({ product: "keelson", size: 3, flags });
   await using client = new Client({ endpoints: cluster.clientUrls, requestTimeoutMs: 60_000 });

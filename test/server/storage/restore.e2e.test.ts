@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-test("a backup becomes a new cluster that has its keys, leases and revision, and takes writes", async () => {
+test("a restored cluster has the backup's keys and revision, and accepts writes", async () => {
   const directory = temporaryDirectory();
   const file = path.join(directory, "backup.db");
   const old = await Cluster.start({ product: "keelson" });

@@ -19,7 +19,7 @@ async function assertLaterWritesSurvive(member: CheckedMember): Promise<void> {
   await member.assertNothingLost();
 }
 
-test("the shell is locked out after a start, a backup, a defragmentation and a crash", { skip }, async () => {
+test("the sqlite3 shell is locked out after startup, a backup, a defragmentation and a crash", { skip }, async () => {
   await using member = await CheckedMember.start({ flags: ["--snapshot-count=10"] });
   const assertLockedOut = async (): Promise<void> =>
     assert.match((await runProgram("sqlite3", [member.databaseFile, QUERY])).stderr, /database is locked/);
@@ -34,7 +34,7 @@ test("the shell is locked out after a start, a backup, a defragmentation and a c
   await assertLockedOut();
 });
 
-test("the shell does no harm to a read-only member on a full disk", { skip: skip || withoutVolumes }, async () => {
+test("the sqlite3 shell does not harm a read-only member on a full disk", { skip: skip || withoutVolumes }, async () => {
   await using volume = await PrivateVolume.create(128);
   const flags = ["--auto-compaction-under-pressure", "--snapshot-count=10", "--wal-dir", temporaryDirectory()];
   await using member = await CheckedMember.start({ volume, flags });

@@ -44,7 +44,7 @@ function rowsOf(chunks: Iterable<Uint8Array>, bucket: string): number {
 }
 
 for (const flags of [[], ["--force-new-cluster"]]) {
-  test(`${["serve", ...flags].join(" ")} refuses only the entry at which the release crashed`, async (t) => {
+  test(`${["serve", ...flags].join(" ")} rejects only the log entry that crashed release 0.2.0`, async (t) => {
     const member = await start(t, unpacked().directory, flags);
     await using client = new Client({ endpoints: [member.clientUrl] });
     const found = await Promise.all(["a", "b", "c"].map((key) => client.getKey(key)));
@@ -56,7 +56,7 @@ for (const flags of [[], ["--force-new-cluster"]]) {
   });
 }
 
-test("an offline backup passes that entry, but stops at an unknown command and says so", async () => {
+test("an offline backup gets past the entry that crashed 0.2.0, but stops and warns at an unknown command", async () => {
   const { layout, save } = unpacked();
   assert.partialDeepStrictEqual(await save(), { status: 0, stderr: "" });
   const disk = new NodeDisk(layout.wal);

@@ -23,7 +23,7 @@ function nameAt(port: number, ca: Buffer): Promise<string> {
   });
 }
 
-test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP gives the member a new certificate", {
+test("etcdctl and curl connect over TLS, a SAN identifies the user, and SIGHUP reloads the certificate", {
   skip: skipWithout("etcdctl", "curl"),
 }, async (t) => {
   const authority = new TestAuthority();

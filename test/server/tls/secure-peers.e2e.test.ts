@@ -33,7 +33,7 @@ function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
     assert.ok(written > 0 && version >= written && version <= written + unknown, `${version}, ${written}, ${unknown}`);
   };
   const writing = write();
-  writing.catch(() => undefined); // `stop` tells
+  writing.catch(() => undefined); // `stop` reports the error
   return {
     stop() {
       isStopped = true;

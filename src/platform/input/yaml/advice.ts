@@ -7,7 +7,7 @@ export const NO_BREAK_ADVICE = "replace the no-break space (U+00A0) with a space
 /** Returns a hint if the line contains a common YAML mistake. */
 export function adviceForLine(line: string): string | undefined {
   if (/^\s*(export\s+)?ETCD_\w+=/.test(line))
-    return "it sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";
+    return "the file sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";
   if (line.includes(NO_BREAK_SPACE)) return NO_BREAK_ADVICE;
   if (line.startsWith("```")) return "remove the Markdown fence";
   if (/^ *\t/.test(line)) return "indent with spaces, not tabs";

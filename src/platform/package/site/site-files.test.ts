@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { readSiteFile } from "./site-files.ts";
 
-test("a file that is not built yet is absent; one that can't be read says why", async () => {
+test("readSiteFile returns undefined for a missing file, and reports why a file is unreadable", async () => {
   const site = temporaryDirectory();
   writeFileSync(path.join(site, "style.css"), "body {}");
   mkdirSync(path.join(site, "trace.html"));

@@ -36,7 +36,7 @@ export const TRANSPORTS: readonly Transport[] = [
   { name: "gRPC with keelson-forward", port: "client", protocol: "gRPC", headers: FORWARD },
   { name: "HTTP/1.1", port: "client", protocol: "HTTP/1.1" },
   { name: "HTTP/2", port: "client", protocol: "HTTP/2" },
-  { name: "the cluster page", port: "client", protocol: "HTTP/2", headers: FORWARD, isFromPage: true },
+  { name: "the web UI", port: "client", protocol: "HTTP/2", headers: FORWARD, isFromPage: true },
   { name: "WebSocket", port: "client", protocol: "WebSocket" },
   { name: "the metrics port", port: "metrics", protocol: "HTTP/1.1" },
   { name: "the peer port", port: "peer", protocol: "HTTP/1.1" },

@@ -92,7 +92,7 @@ export class GuardedCluster {
       await join(member);
       await member.ready();
       await eventually(
-        `${member.name} has a vote`,
+        `${member.name} is a voter`,
         async () => (await this.admin.clusterState()).learners.length === 0,
       );
     }

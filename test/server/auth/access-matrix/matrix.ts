@@ -93,7 +93,7 @@ export function summary(results: readonly Result[], subject: Subject): string[] 
       `${name} ${list(group.flatMap(({ faults }) => faults))}`,
       `callers: ${list(group.map(({ caller }) => caller.name))}`,
       `transports: ${list(group.map(({ call }) => call.transport.name))}`,
-      `first of ${group.length} answers: ${JSON.stringify(group[0]?.answer.text.slice(0, 300))}`,
+      `first of ${group.length} responses: ${JSON.stringify(group[0]?.answer.text.slice(0, 300))}`,
     ].join("\n    ");
   });
 }

@@ -28,7 +28,7 @@ export function faultsOf(
     .filter(({ stage }) => !mayRead || stage === undefined || stage > caller.permittedUntil)
     .map((secret) => `reveals ${nameOf(secret)}`);
   if (answer.outcome === "accepted" && (fails === true || !(isAllowed || isAllowedByLag))) faults.push("is accepted");
-  if (answer.outcome === "hung") faults.push("never ends");
-  if (answer.outcome === "closed" && isAnswered(call) && subject.stop === undefined) faults.push("gets no answer");
+  if (answer.outcome === "hung") faults.push("never completes");
+  if (answer.outcome === "closed" && isAnswered(call) && subject.stop === undefined) faults.push("gets no response");
   return faults;
 }

@@ -47,13 +47,13 @@ const BOTH = ["simple", "jwt"] as const;
 
 /** The states that wait for timeouts come first, so that the others run meanwhile. */
 export const STATES: readonly State[] = [
-  { name: "cut off", enter: cutOff, tokenKinds: SIMPLE },
+  { name: "partitioned", enter: cutOff, tokenKinds: SIMPLE },
   { name: "joining, after a restart", enter: joiningAfterRestart, tokenKinds: SIMPLE },
   { name: "joining", enter: joining, tokenKinds: BOTH },
   { name: "starting", enter: starting, tokenKinds: SIMPLE },
   { name: "catching up from before authentication", enter: catchingUp(Stage.beforeAuth), tokenKinds: SIMPLE },
   { name: "catching up from before a revocation", enter: catchingUp(Stage.afterAuth), tokenKinds: BOTH },
-  { name: "leading", enter: leading, tokenKinds: SIMPLE },
+  { name: "the leader", enter: leading, tokenKinds: SIMPLE },
   { name: "a learner", enter: learner, tokenKinds: SIMPLE },
   { name: "restored", enter: restored, tokenKinds: BOTH },
   { name: "stopping", enter: stopping, tokenKinds: SIMPLE },
@@ -138,7 +138,7 @@ async function cutOff(cluster: GuardedCluster): Promise<Subject> {
   await cluster.write();
   await cluster.reaches(member, Stage.afterRevocation);
   cluster.links.partition([[0, 1], [2]]);
-  await eventually("it has lost its leader", async () => (await raftStatus(member)).lead === "0");
+  await eventually("the member has lost its leader", async () => (await raftStatus(member)).lead === "0");
   return { member, prove: () => hasNoLeader(member) };
 }
 
@@ -179,8 +179,8 @@ async function stopping(cluster: GuardedCluster): Promise<Subject> {
       await handingOver.promise;
     },
     async prove() {
-      assert.ok(member.isRunning, "it still runs");
-      assert.equal(await isListening(member), false, "it has closed its client port");
+      assert.ok(member.isRunning, "the member is still running");
+      assert.equal(await isListening(member), false, "the member has closed its client port");
     },
     async release() {
       cluster.release();
@@ -193,11 +193,11 @@ async function stopping(cluster: GuardedCluster): Promise<Subject> {
 /** Waits until `member` has a leader, and has applied the history up to the end of `stage` and no further. */
 async function follows(cluster: GuardedCluster, member: MemberProcess, stage: Stage): Promise<void> {
   await cluster.reaches(member, stage);
-  await eventually("it knows the leader", async () => (await raftStatus(member)).lead !== "0");
+  await eventually("the member knows the leader", async () => (await raftStatus(member)).lead !== "0");
 }
 
 async function hasNoLeader(member: MemberProcess): Promise<void> {
-  assert.equal((await raftStatus(member)).lead, "0", "it knows no leader");
+  assert.equal((await raftStatus(member)).lead, "0", "the member knows no leader");
 }
 
 async function catchUp(cluster: GuardedCluster, member: MemberProcess): Promise<void> {
