@@ -60,7 +60,7 @@ export function violationsOf(chain: Chain, use: Use): readonly string[] {
 }
 
 /** Returns the reason why the chain also requires OpenSSL's approval, or undefined if the rules here are sufficient. */
-export function reservationOf(chain: Chain, use: Use): string | undefined {
+export function opensslRuleViolation(chain: Chain, use: Use): string | undefined {
   return apply(OPENSSL_RULES, chain, use)[0];
 }
 

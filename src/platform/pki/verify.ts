@@ -7,9 +7,9 @@
 //
 // Node has no hook into OpenSSL's verification, and reports only the last error. So this module builds and checks the
 // whole chain as Go does. A chain that uses a feature not covered here, such as name constraints, must also be accepted
-// by OpenSSL (see `reservationOf`).
+// by OpenSSL (see `opensslRuleViolation`).
 import { type Certificate, EXTENSION, extensionOf, isSignedBy, namesAsIssuer, quotedName } from "./certificate.ts";
-import { type Chain, reservationOf, type Use, violationsOf } from "./chain-rules.ts";
+import { type Chain, opensslRuleViolation, type Use, violationsOf } from "./chain-rules.ts";
 
 /** The certificates that the peer presented in a TLS handshake, and OpenSSL's verdict on them. */
 export interface Presented {
@@ -42,11 +42,11 @@ export function verify(presented: Presented, trusted: readonly Certificate[], us
     .map((chain) => ({ chain, violations: violationsOf(chain, use) }))
     .sort((one, other) => one.violations.length - other.violations.length);
   const valid = found.filter(({ violations }) => violations.length === 0).map(({ chain }) => chain);
-  const chain = valid.find((one) => opensslError === undefined || reservationOf(one, use) === undefined);
+  const chain = valid.find((one) => opensslError === undefined || opensslRuleViolation(one, use) === undefined);
   if (chain !== undefined) return { type: "trusted", chain };
   const [best] = found;
   if (best === undefined) return { type: "unknown-ca", problem: unknownCa(certificates[0]) };
-  const problem = best.violations[0] ?? `${reservationOf(best.chain, use)} (${opensslError})`;
+  const problem = best.violations[0] ?? `${opensslRuleViolation(best.chain, use)} (${opensslError})`;
   return { type: "invalid", chain: best.chain, problem };
 }
 

@@ -34,7 +34,7 @@ const SEGMENT = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const NEXT_SEGMENTS = ["0.tmp", "1.tmp"];
 
 /** Whether a file belongs to etcd's WAL. etcd's segment names contain two numbers, and Keelson's contain one. */
-export function isOfEtcdLog(name: string): boolean {
+export function isEtcdWalFile(name: string): boolean {
   return SEGMENT.test(name) || NEXT_SEGMENTS.includes(name);
 }
 

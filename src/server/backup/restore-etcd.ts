@@ -33,7 +33,7 @@ import {
   isEtcdRunning,
 } from "./etcd-member.ts";
 import { fillDirectory } from "./restore.ts";
-import { etcdSegments, isOfEtcdLog } from "./restore-etcd-log.ts";
+import { etcdSegments, isEtcdWalFile } from "./restore-etcd-log.ts";
 import { blockEtcd, hasEtcdFiles, retireEtcdFiles, unblockEtcd } from "./retire-etcd.ts";
 
 const WRITTEN_BY_ETCD =
@@ -75,7 +75,7 @@ async function copyStore(
   using etcd = new EtcdMember(etcdDirectoriesOf(layout), { refuse, withoutLog: GIVE_WAL_DIR });
   const identity = identityOf(etcd, refuse);
   for (const remote of await askOthers(identity, ask)) requireNeverStarted(identity, remote);
-  removeRemains(layout);
+  removePartialImport(layout);
   try {
     // etcd is locked out afterwards, so the member must also have enough space to run.
     const logBytes = RESERVE_MIB * 1024 * 1024;
@@ -87,7 +87,7 @@ async function copyStore(
   } catch (error) {
     if (existsSync(layout.identity)) throw error;
     unblockEtcd(layout);
-    removeRemains(layout);
+    removePartialImport(layout);
     // As a ServerConfigError, a full disk is reported instead of starting a read-only member that has no data.
     const reported = startError(error, { dataDir });
     if (reported === error) throw error;
@@ -140,9 +140,9 @@ function hasEtcdWritten(layout: DataLayout): boolean {
 }
 
 /** Removes the files of a failed or interrupted import. */
-function removeRemains({ member, store, wal }: DataLayout): void {
+function removePartialImport({ member, store, wal }: DataLayout): void {
   rmSync(path.join(member, CLOCK_NOTE), { force: true });
   rmSync(store, { recursive: true, force: true });
   for (const name of readdirSync(wal))
-    if (isData(name) && !isOfEtcdLog(name)) rmSync(path.join(wal, name), { recursive: true });
+    if (isData(name) && !isEtcdWalFile(name)) rmSync(path.join(wal, name), { recursive: true });
 }

@@ -120,7 +120,7 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
     await requireSelf(config);
     const first = firstIdentity(config, originOf(backup, options));
     const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
-    await requireNoPast(identity, config);
+    await requireNeverJoined(identity, config);
     try {
       NODE_FILES.write(mark, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
@@ -150,7 +150,7 @@ export function requireFinishedRestore({ member, identity }: DataLayout): void {
 }
 
 /** Throws ServerConfigError if a running peer reports that the member being restored has already started before. */
-async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Promise<void> {
+async function requireNeverJoined(identity: MemberIdentity, config: ServerConfig): Promise<void> {
   const security = await Security.open(config, pino({ enabled: false }));
   try {
     for (const remote of await askOthers(identity, askBy(security.peers))) requireNeverStarted(identity, remote);

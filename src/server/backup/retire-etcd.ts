@@ -14,7 +14,7 @@ import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "../identity/index.ts";
 import type { Logger } from "../log/log.ts";
 import { etcdDirectoriesOf } from "./etcd-member.ts";
-import { isOfEtcdLog } from "./restore-etcd-log.ts";
+import { isEtcdWalFile } from "./restore-etcd-log.ts";
 
 const NOTE = "This directory was migrated to Keelson. This file keeps etcd from starting here.\n";
 
@@ -94,7 +94,7 @@ function moveStore(layout: DataLayout): string | undefined {
  */
 function etcdLogIn({ wal }: DataLayout): readonly string[] {
   const names = isDirectory(wal) ? readdirSync(wal).filter(isData) : [];
-  return names.every(isOfEtcdLog) ? [] : names.filter(isOfEtcdLog);
+  return names.every(isEtcdWalFile) ? [] : names.filter(isEtcdWalFile);
 }
 
 function blockerOf({ member }: DataLayout): string {

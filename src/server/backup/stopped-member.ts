@@ -38,7 +38,7 @@ export async function readPosition(config: ServerConfig): Promise<MemberPosition
 
 /** Whether `directory` is a Keelson or etcd data directory, or its (possibly renamed) `member` subdirectory. */
 export function holdsMember(directory: string): boolean {
-  return etcdMemberIn(directory) !== undefined || isOfKeelson(directory);
+  return etcdMemberIn(directory) !== undefined || isKeelsonDirectory(directory);
 }
 
 /**
@@ -46,7 +46,7 @@ export function holdsMember(directory: string): boolean {
  * log entries, or if the directory belongs to Keelson, in which case any etcd files in it are stale.
  */
 export function openEtcdSource(directory: string, refuse: (why: string) => Error): EtcdMember {
-  if (isOfKeelson(directory))
+  if (isKeelsonDirectory(directory))
     throw refuse(
       "it is the directory of a Keelson member; restore the file that keelson snapshot save --data-dir writes",
     );
@@ -65,11 +65,11 @@ export function openEtcdSource(directory: string, refuse: (why: string) => Error
 
 /** The folder that has etcd's store. */
 function etcdMemberIn(directory: string): string | undefined {
-  if (isOfKeelson(directory)) return undefined;
+  if (isKeelsonDirectory(directory)) return undefined;
   return foldersOf(directory).find((member) => existsSync(etcdStoreIn(path.join(member, "snap"))));
 }
 
-function isOfKeelson(directory: string): boolean {
+function isKeelsonDirectory(directory: string): boolean {
   const { identity } = dataLayout({ dataDir: directory, walDir: undefined });
   return foldersOf(directory).some((member) => existsSync(path.join(member, path.basename(identity))));
 }

@@ -5,7 +5,7 @@ import { ServerConfigError } from "./config-error.ts";
 import { readConfigFile } from "./config-file.ts";
 import { KNOWN_NAMES } from "./known-names.ts";
 import type { GatheredSettings, Setting } from "./setting.ts";
-import { asksForDefault, asksForNothing, UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
+import { asksForDefault, disablesFeature, UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -80,7 +80,7 @@ function resolveUnsupported(given: GatheredSettings): GatheredSettings {
       warnings.push(`${source} is ignored: ${unsupported.why}`);
     } else if (unsupported.replacedBy !== undefined && given.settings.get(unsupported.replacedBy)?.text) {
       warnings.push(`${source} is ignored: --${unsupported.replacedBy} replaces it`);
-    } else if (!asksForNothing(unsupported, text)) {
+    } else if (!disablesFeature(unsupported, text)) {
       throw new ServerConfigError(`${source} is not supported: ${unsupported.why}`);
     }
   }

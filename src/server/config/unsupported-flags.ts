@@ -186,7 +186,7 @@ export function isSwitch(name: string): boolean {
 }
 
 /** Whether this value leaves the feature off. */
-export function asksForNothing(flag: Extract<UnsupportedFlag, { handling: "refused" }>, text: string): boolean {
+export function disablesFeature(flag: Extract<UnsupportedFlag, { handling: "refused" }>, text: string): boolean {
   return flag.harmless.includes(text) || (flag.isSwitch === true && parseBool(text) === false);
 }
 

@@ -8,7 +8,7 @@
 // the startup sequence, which also locks the new volume.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { readDrawnId } from "./drawn-id.ts";
+import { readDrawnId } from "./provisional-id.ts";
 import { readIdentity } from "./identity-file.ts";
 import { type DataLayout, isData } from "./layout.ts";
 

@@ -2,7 +2,7 @@
 // reading at member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
-export { drawId, ensureDrawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";
+export { randomId64, ensureProvisionalId, forgetDrawnId, readDrawnId } from "./provisional-id.ts";
 export {
   backupHash,
   type ClusterOrigin,
@@ -16,13 +16,13 @@ export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts"
 export { type Doubt, MemberRecord } from "./member-record.ts";
 export { asideDirectory, moveAside } from "./move-aside.ts";
 export {
-  beginCopy,
-  type CopyCause,
-  deleteCopies,
-  expiredCopies,
+  beginQuarantine,
+  type QuarantineCause,
+  deleteQuarantined,
+  expiredQuarantined,
   movedAsideBytes,
-  type OldCopy,
-  oldCopies,
-} from "./old-copies.ts";
-export { beginReading, forgetReadings, interruptedReadings } from "./reading-mark.ts";
+  type QuarantinedDirectory,
+  listQuarantined,
+} from "./quarantine.ts";
+export { beginReading, resetStartupCrashCount, startupCrashCount } from "./reading-mark.ts";
 export { countRepair, fitsBudget, REPAIRS_PER_DAY_MAX, recentRepairs } from "./repair-budget.ts";

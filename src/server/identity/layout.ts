@@ -10,7 +10,7 @@ export interface DataLayout {
   readonly identity: string;
   readonly wal: string;
   readonly store: string;
-  /** See repair-budget.ts and old-copies.ts. These two files are outside `member`, so that they survive a repair. */
+  /** See repair-budget.ts and quarantine.ts. These two files are outside `member`, so that they survive a repair. */
   readonly repairs: string;
   readonly movedAside: string;
 }

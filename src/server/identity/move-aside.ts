@@ -3,7 +3,7 @@
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "./layout.ts";
-import { outlastsRepairs } from "./old-copies.ts";
+import { outlastsRepairs } from "./quarantine.ts";
 
 /** Returns the quarantine directory, `member.LABEL`. The result is stable across crashes until `moveAside` finishes. */
 export function asideDirectory({ member, identity }: DataLayout, label: string, files: FileSystem): string {

@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { identityText } from "./identity-file.ts";
 import { dataLayout } from "./layout.ts";
-import { beginCopy, type CopyCause, deleteCopies, expiredCopies, movedAsideBytes, oldCopies } from "./old-copies.ts";
+import { beginQuarantine, type QuarantineCause, deleteQuarantined, expiredQuarantined, movedAsideBytes, listQuarantined } from "./quarantine.ts";
 
 const IDENTITY = { clusterId: 7n, memberId: 1n, firstMembers: [], foundMembers: [], logCreated: true, removed: true };
 
@@ -16,17 +16,17 @@ function directoryWithCopies() {
   const layout = dataLayout({ dataDir, walDir: undefined });
   const add = (
     label: string,
-    { cause, marks, seconds = 0 }: { cause?: CopyCause; marks?: object; seconds?: number },
+    { cause, marks, seconds = 0 }: { cause?: QuarantineCause; marks?: object; seconds?: number },
   ) => {
     const directory = `${layout.member}.${label}`;
     if (cause === undefined) mkdirSync(directory);
-    else beginCopy(layout, { directory, cause }, NODE_FILES);
+    else beginQuarantine(layout, { directory, cause }, NODE_FILES);
     writeFileSync(path.join(directory, "identity.json"), identityText({ ...IDENTITY, ...marks }));
     utimesSync(path.join(directory, "identity.json"), seconds, seconds);
   };
   const keep = async (max: number) => {
-    const expired = expiredCopies(oldCopies(layout, NODE_FILES), max);
-    await deleteCopies(layout, expired, { files: NODE_FILES, onDeleted: () => undefined });
+    const expired = expiredQuarantined(listQuarantined(layout, NODE_FILES), max);
+    await deleteQuarantined(layout, expired, { files: NODE_FILES, onDeleted: () => undefined });
     return readdirSync(dataDir)
       .filter((name) => name.startsWith("member."))
       .map((name) => name.replace("member.", ""))

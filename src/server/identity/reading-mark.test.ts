@@ -3,14 +3,14 @@ import { readdirSync, writeFileSync } from "node:fs";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
-import { beginReading, interruptedReadings } from "./reading-mark.ts";
+import { beginReading, startupCrashCount } from "./reading-mark.ts";
 
 test("a crash while reading the data files is detected at the next startup", () => {
   const member = temporaryDirectory();
   assert.equal(beginReading({ member }).wasInterrupted, false);
   const second = beginReading({ member });
   assert.equal(second.wasInterrupted, true);
-  assert.equal(interruptedReadings({ member }, NODE_FILES), 2);
+  assert.equal(startupCrashCount({ member }, NODE_FILES), 2);
   second.end();
   assert.deepEqual(readdirSync(member), []);
   assert.equal(beginReading({ member }).wasInterrupted, false);

@@ -18,7 +18,7 @@ interface ReadingMark {
 }
 
 /** Returns the number of consecutive startups that crashed or were killed while reading the data files. */
-export function interruptedReadings(
+export function startupCrashCount(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "read">,
 ): number {
@@ -27,7 +27,7 @@ export function interruptedReadings(
 }
 
 /** Resets the crash count, so that the next startup tries to read the data files again. */
-export function forgetReadings(
+export function resetStartupCrashCount(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "remove">,
 ): void {

@@ -27,7 +27,7 @@ export async function requestTransfer(
 }
 
 /** Handles POST /leader, and returns the JSON response. Returns undefined for any other request. */
-export function answerToPost(
+export function handleTransferRequest(
   { pathname, searchParams }: URL,
   transfer: (to: MemberId) => TransferOutcome | undefined,
 ): string | undefined {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
 import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
-import { answerToPost, requestTransfer } from "./leader-transfer.ts";
+import { handleTransferRequest, requestTransfer } from "./leader-transfer.ts";
 import { servePeerHttp } from "./peer-http.ts";
 import { askBy, type RemoteMember } from "./remote-cluster.ts";
 
@@ -27,7 +27,7 @@ async function listen(
       refused: (_, reason) => refusals.push(reason),
       answerGet: () => undefined,
       answerPost: (url) =>
-        answerToPost(url, (target) => {
+        handleTransferRequest(url, (target) => {
           targets.push(target);
           return "started";
         }),

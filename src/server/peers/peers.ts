@@ -24,12 +24,12 @@ import { memberIdOf, nodeIdOf, type PeerMessage, type StateHash } from "../../db
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { isSecure } from "../config/values.ts";
-import { drawId, type MemberIdentity } from "../identity/index.ts";
-import { probeIpv6Twins } from "../ports/dual-stack.ts";
+import { randomId64, type MemberIdentity } from "../identity/index.ts";
+import { withIpv6Listeners } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
 import { announce, notifyUnfit } from "./join-requests.ts";
-import { answerToPost, requestTransfer } from "./leader-transfer.ts";
+import { handleTransferRequest, requestTransfer } from "./leader-transfer.ts";
 import {
   type IdentitySource,
   type LocalMember,
@@ -117,7 +117,7 @@ export class Peers implements MemberPeers {
         return this.phase.type === "running" ? this.phase.listener : undefined;
       },
       isAuto,
-      processId: isAuto ? drawId(runtime) : 0n,
+      processId: isAuto ? randomId64(runtime) : 0n,
       token: config.initialClusterToken,
       rivals: undefined,
       isConnected: (id) => id === self.identity.memberId || peers?.activeForMs(id) !== undefined,
@@ -147,7 +147,7 @@ export class Peers implements MemberPeers {
         get memberId() {
           return nodeIdOf(self.identity.memberId);
         },
-        listen: (await probeIpv6Twins(config.listenPeerUrls, log)).map((endpoint) => ({
+        listen: (await withIpv6Listeners(config.listenPeerUrls, log)).map((endpoint) => ({
           host: endpoint.host === "localhost" ? "127.0.0.1" : endpoint.host,
           port: endpoint.port,
           ipv6Only: endpoint.ipv6Only,
@@ -172,7 +172,7 @@ export class Peers implements MemberPeers {
           runtime,
           refused: (address, reason) => refusals.refused(address, reason),
           answerGet: (url) => (self.phase.type === "running" ? answerPage(url) : undefined),
-          answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
+          answerPost: (url) => handleTransferRequest(url, (target) => self.listener?.transferLeadership(target)),
           auto: isAuto ? autoHandlers(self, access) : undefined,
         }),
         log: (level, text, event: LogEvent | undefined) => {

@@ -23,7 +23,7 @@ const UNSUPPORTED = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
  * omitted if another URL has an IPv6 address for that port, or if the machine has no IPv6. Any other failure to listen
  * on IPv6 is logged.
  */
-export async function probeIpv6Twins(
+export async function withIpv6Listeners(
   urls: readonly ParsedUrl[],
   log: Pick<EventLog, "warn">,
 ): Promise<readonly ListenUrl[]> {

@@ -2,7 +2,7 @@
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Logger } from "../log/log.ts";
 import type { Security } from "../tls/index.ts";
-import { probeIpv6Twins } from "./dual-stack.ts";
+import { withIpv6Listeners } from "./dual-stack.ts";
 import { Listeners } from "./listeners.ts";
 
 /** The ports for clients, and those of --listen-metrics-urls. */
@@ -21,10 +21,10 @@ export async function openPorts(
   parts: AsyncDisposableStack,
   log: Pick<Logger, "warn">,
 ): Promise<ClientPorts> {
-  const clientUrls = await probeIpv6Twins(config.listenClientUrls, log);
+  const clientUrls = await withIpv6Listeners(config.listenClientUrls, log);
   const clients = await Listeners.open(clientUrls, "listen-client-urls", { tls });
   parts.defer(() => clients.close());
-  const metrics = await Listeners.open(await probeIpv6Twins(config.listenMetricsUrls, log), "listen-metrics-urls", {
+  const metrics = await Listeners.open(await withIpv6Listeners(config.listenMetricsUrls, log), "listen-metrics-urls", {
     tls,
     protocols: ["http/1.1"],
     connectionsMax: METRICS_CONNECTIONS_MAX,

@@ -7,7 +7,7 @@ import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { drawId, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { randomId64, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import type { PeerAccess } from "../peers/index.ts";
 import { warnOfOverrides } from "./doubts.ts";
 import { askKnownPeers } from "./known-peers.ts";
@@ -25,7 +25,7 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   const hasAlreadyBegun = identity.forcing === true;
   if (hasAlreadyBegun) return;
   if (config.forceDespiteLeader !== true) await requireClusterDown(config, identity, parts);
-  const epoch = drawId(access.runtime);
+  const epoch = randomId64(access.runtime);
   const ownEntry = recorded.members.find(({ id }) => id === identity.memberId);
   // A member that has only just joined isn't listed in its own log yet, and so has no recorded URLs.
   const oldUrls = ownEntry?.peerUrls ?? [];

@@ -3,7 +3,7 @@ import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { drawId, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { randomId64, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 
 export const MOVED_WITHOUT_AUTO =
   "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update if you have not already. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";
@@ -15,7 +15,7 @@ export function beginMove(
   { recorded, runtime }: { readonly recorded: RecordedMembership; readonly runtime: Runtime },
 ): MovedReport {
   const { clusterId, epoch, memberId: id } = record.identity;
-  const moveId = record.identity.moveId ?? drawId(runtime);
+  const moveId = record.identity.moveId ?? randomId64(runtime);
   record.moved(moveId);
   const { members, ...votersAndLogPosition } = recorded;
   // The old URLs are unknown if the member has only just joined, so that its own log doesn't list it yet.

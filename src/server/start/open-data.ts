@@ -7,7 +7,7 @@ import { idText } from "../../db/member/index.ts";
 import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
 import { ForeignLogError } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, drawId, interruptedReadings, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { dataLayout, randomId64, startupCrashCount, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import { areSameAddresses } from "../peers/index.ts";
 import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";
@@ -116,7 +116,7 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
   if (standing === "growing") return await grow(config, opened, host);
   if (standing === "restart" && (await growsFromBackup(config, opened, host))) {
     // Become the only voter, as with --force-new-cluster, so that the empty seeds can join.
-    record.beganForcing(drawId(host.runtime), undefined);
+    record.beganForcing(randomId64(host.runtime), undefined);
     return "reopen";
   }
   // The identity file may not record any peer URLs, but then the member doesn't count as moved.
@@ -199,7 +199,7 @@ async function keepsCrashing(
   identity: MemberIdentity,
   { files, access }: StartHost,
 ): Promise<boolean> {
-  if (interruptedReadings(dataLayout(config), files) < CRASHES_MAX) return false;
+  if (startupCrashCount(dataLayout(config), files) < CRASHES_MAX) return false;
   const answers = await askKnownPeers(config, { identity, members: identity.firstMembers, access });
   return answers.some(({ report }) => report?.type === "member" && report.hasLeader && isSameEpoch(report, identity));
 }

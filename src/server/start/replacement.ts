@@ -9,19 +9,19 @@ import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
   asideDirectory,
-  beginCopy,
-  type CopyCause,
+  beginQuarantine,
+  type QuarantineCause,
   countRepair,
   type DataLayout,
   dataLayout,
-  deleteCopies,
-  expiredCopies,
+  deleteQuarantined,
+  expiredQuarantined,
   fitsBudget,
-  forgetReadings,
+  resetStartupCrashCount,
   type MemberRecord,
   moveAside,
-  type OldCopy,
-  oldCopies,
+  type QuarantinedDirectory,
+  listQuarantined,
   REPAIRS_PER_DAY_MAX,
 } from "../identity/index.ts";
 import type { Wait } from "./wait-reporter.ts";
@@ -70,7 +70,7 @@ export class Replacement {
   readonly #layout: DataLayout;
   readonly #former: FormerData;
   readonly #ports: Ports;
-  readonly #cause: CopyCause;
+  readonly #cause: QuarantineCause;
   readonly #formerId: string | undefined;
   readonly #mountDeadlineMs: number;
   /**
@@ -103,7 +103,7 @@ export class Replacement {
     const obstacle = await this.#findObstacle();
     // An operator may now fix the cause of the crashes. Reset the crash count, so that the next start tries the files.
     if (obstacle !== undefined && this.#former.mayBeIntact === "crashes")
-      forgetReadings(this.#layout, this.#ports.files);
+      resetStartupCrashCount(this.#layout, this.#ports.files);
     return obstacle;
   }
 
@@ -141,7 +141,7 @@ export class Replacement {
     const prefix = this.#cause === "forked" ? "forked" : "removed";
     const label = record === undefined ? "damaged" : `${prefix}-${this.#formerId}`;
     const directory = asideDirectory(this.#layout, label, files);
-    beginCopy(this.#layout, { directory, cause: this.#cause }, files);
+    beginQuarantine(this.#layout, { directory, cause: this.#cause }, files);
     if (this.#cause === "damaged") countRepair(this.#layout, { atMs: clock.wallMs(), formerId: this.#formerId }, files);
     if (record !== undefined && !record.identity.removed) record.removed();
     await moveAside(this.#layout, directory, files);
@@ -163,8 +163,8 @@ export class Replacement {
     const { walDir, movedAsideMax = Number.POSITIVE_INFINITY } = this.#config;
     // Work out which copies expire once the current data (`own`) has become the newest one. The newest damaged copy is
     // always kept as evidence. Data that may be intact must not displace that copy, so it counts as merely "removed".
-    const own: OldCopy = { directory: member, cause: this.#former.mayBeIntact ? "removed" : this.#cause };
-    const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
+    const own: QuarantinedDirectory = { directory: member, cause: this.#former.mayBeIntact ? "removed" : this.#cause };
+    const expired = expiredQuarantined([own, ...listQuarantined(this.#layout, files)], movedAsideMax);
     const logBytes = await files.sizeOf(wal);
     const storeBytes = await files.sizeOf(store);
     const reserveBytes = RESERVE_MIB * MIB;
@@ -189,7 +189,7 @@ export async function deleteOldCopies(config: StartConfig, ports: Omit<Ports, "c
   const { movedAsideMax } = config;
   if (movedAsideMax === undefined) return;
   const layout = dataLayout(config);
-  await discard(layout, () => expiredCopies(oldCopies(layout, ports.files), movedAsideMax), ports);
+  await discard(layout, () => expiredQuarantined(listQuarantined(layout, ports.files), movedAsideMax), ports);
 }
 
 /**
@@ -198,20 +198,20 @@ export async function deleteOldCopies(config: StartConfig, ports: Omit<Ports, "c
  */
 async function discard(
   layout: DataLayout,
-  select: () => readonly OldCopy[],
+  select: () => readonly QuarantinedDirectory[],
   { files, log }: Omit<Ports, "clock">,
 ): Promise<void> {
-  const onDeleted = ({ directory }: OldCopy): void =>
+  const onDeleted = ({ directory }: QuarantinedDirectory): void =>
     log.info({ directory }, "deleted a quarantined data directory to stay within --max-moved-aside");
   try {
-    await deleteCopies(layout, select(), { files, onDeleted });
+    await deleteQuarantined(layout, select(), { files, onDeleted });
   } catch (error) {
     if (!isSystemError(error)) throw error;
     log.warn({ error: error.message }, "cannot delete a quarantined data directory; delete it manually");
   }
 }
 
-function causeOf({ record, moved, problem }: FormerData): CopyCause {
+function causeOf({ record, moved, problem }: FormerData): QuarantineCause {
   if (record?.identity.forked) return "forked";
   if (moved !== undefined) return "moved";
   return problem === undefined ? "removed" : "damaged";

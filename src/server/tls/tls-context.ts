@@ -15,7 +15,7 @@ import {
 } from "../../platform/pki/index.ts";
 import type { TrustedPemWriter } from "../certificates/index.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
-import { type CertificateFile, mistakesIn } from "./certificate-mistakes.ts";
+import { type CertificateFile, certificateWarnings } from "./certificate-warnings.ts";
 import { CertificatePolicy } from "./certificate-policy.ts";
 
 /** The contents of files, by their paths. */
@@ -79,7 +79,7 @@ export function createTlsContext(
     checksCalled: settings.selfSigned === undefined,
     policy: new CertificatePolicy({ ...settings, trusted: cas?.certificates, revocationLists }),
     expiries: expiriesOf([accepting, calling], cas),
-    mistakes: [...skipped, ...mistakesIn(settings.side, { accepting, calling, cas })],
+    mistakes: [...skipped, ...certificateWarnings(settings.side, { accepting, calling, cas })],
   };
 }
 

@@ -13,7 +13,7 @@ import { ask, type PeerAccess } from "../peers/index.ts";
 import { processHost } from "../process-host.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";
-import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
+import { lastOf, secondsMissing, mergeActivity } from "./known-seconds.ts";
 import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
 import type { ClusterStatus, ListedMember, MemberReport, Rights } from "./status.ts";
@@ -198,7 +198,7 @@ export class ClusterView {
     known.hasFailed = figures === undefined;
     known.settledAt = monotonicMs();
     if (figures === undefined) return;
-    known.figures = withEarlier(figures, known.figures);
+    known.figures = mergeActivity(figures, known.figures);
     known.answeredAt = monotonicMs();
   }
 

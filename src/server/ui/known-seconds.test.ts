@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
+import { lastOf, secondsMissing, mergeActivity } from "./known-seconds.ts";
 import type { MemberReport } from "./status.ts";
 
 function figures(run: string, from: number, to: number): MemberReport {
@@ -17,7 +17,7 @@ function figures(run: string, from: number, to: number): MemberReport {
 }
 
 test("the activity cache merges a partial report with the earlier samples", () => {
-  const known = withEarlier(figures("a", 98, 102), withEarlier(figures("a", 1, 100), undefined));
+  const known = mergeActivity(figures("a", 98, 102), mergeActivity(figures("a", 1, 100), undefined));
   assert.deepEqual(
     known.seconds.map(({ writes }) => writes),
     Array.from({ length: 102 }, (_, place) => place + 1),
@@ -30,7 +30,7 @@ test("the activity cache merges a partial report with the earlier samples", () =
 });
 
 test("the activity cache is bounded, and is cleared when the member restarts", () => {
-  assert.equal(withEarlier(figures("a", 301, 600), figures("a", 1, 300)).seconds.length, 320);
-  assert.equal(withEarlier(figures("b", 1, 2), figures("a", 1, 300)).seconds.length, 2);
+  assert.equal(mergeActivity(figures("a", 301, 600), figures("a", 1, 300)).seconds.length, 320);
+  assert.equal(mergeActivity(figures("b", 1, 2), figures("a", 1, 300)).seconds.length, 2);
   assert.deepEqual([undefined, 400, 1e9].map(secondsMissing), [320, 3, 320]);
 });

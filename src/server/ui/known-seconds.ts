@@ -14,7 +14,7 @@ export function secondsMissing(ageMs: number | undefined): number {
  * Merges the samples of an earlier report into a new report. They are dropped if the member has restarted, because its
  * clock was reset.
  */
-export function withEarlier(figures: MemberReport, earlier: MemberReport | undefined): MemberReport {
+export function mergeActivity(figures: MemberReport, earlier: MemberReport | undefined): MemberReport {
   if (earlier?.run !== figures.run) return figures;
   const begin = figures.seconds[0]?.at ?? Number.POSITIVE_INFINITY;
   const seconds = [...earlier.seconds.filter(({ at }) => at < begin), ...figures.seconds];

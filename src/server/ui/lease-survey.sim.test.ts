@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finish, type Steps } from "../../base/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
-import { CONTESTS_LISTED_MAX, describeLease, LEASES_LISTED_MAX, rankLeases, surveyContests } from "./lease-survey.ts";
+import { LOCKS_LISTED_MAX, describeLease, LEASES_LISTED_MAX, rankLeases, surveyLocks } from "./lease-survey.ts";
 
 function put(store: Store, key: string, lease: bigint, value = ""): void {
   if (lease !== 0n && store.lease(lease) === undefined) store.apply({ type: "lease-grant", id: lease, ttlSeconds: 60 });
@@ -13,8 +13,8 @@ function enter(store: Store, name: string, ...leases: readonly bigint[]): void {
   for (const lease of leases) put(store, `${name}/${lease.toString(16)}`, lease);
 }
 
-function contestsIn(store: Store, mayRead: Parameters<typeof surveyContests>[1] = () => true): readonly string[] {
-  return finish(surveyContests(store, mayRead)).listed.map(
+function locksIn(store: Store, mayRead: Parameters<typeof surveyLocks>[1] = () => true): readonly string[] {
+  return finish(surveyLocks(store, mayRead)).listed.map(
     ({ name, holder, blockedBy, waiting }) => `${name.bytes}: ${holder?.lease ?? blockedBy?.bytes} +${waiting}`,
   );
 }
@@ -30,7 +30,7 @@ test("the lease survey finds a lock and the next leases to expire among 100,000 
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id < 100_000n; id++) put(store, `services/host-${id}`, id);
   enter(store, "zzz/deploy", 100_000n);
-  const contests = counting(surveyContests(store, () => true));
+  const contests = counting(surveyLocks(store, () => true));
   assert.deepEqual([contests.result.count, contests.result.listed[0]?.holder?.lease], [1, "186a0"]);
   const leases = counting(rankLeases(store, { isShown: () => true, rankOf: (id) => (Number(id) * 7919) % 100_000 }));
   assert.equal(leases.result.count, 100_000);
@@ -46,7 +46,7 @@ test("the oldest key holds a lock, also with nested names and negative lease ids
   put(store, "b/7", 8n);
   put(store, "c/settings", 0n);
   enter(store, "c", 1n);
-  assert.deepEqual(contestsIn(store), ["a: 9 +2", "a/5: 3 +1", "c: c/settings +1"]);
+  assert.deepEqual(locksIn(store), ["a: 9 +2", "a/5: 3 +1", "c: c/settings +1"]);
 });
 
 test("older data and nested locks do not hide a holder that uses Keelson's client", () => {
@@ -56,7 +56,7 @@ test("older data and nested locks do not hide a holder that uses Keelson's clien
   enter(store, "deploy/staging", 3n);
   put(store, "deploy/9", 9n, '{"holder":"web-1:4711"}');
   enter(store, "deploy", 1n);
-  assert.deepEqual(contestsIn(store), ["deploy: 9 +1", "deploy/staging: 3 +0"]);
+  assert.deepEqual(locksIn(store), ["deploy: 9 +1", "deploy/staging: 3 +0"]);
 });
 
 test("contenders are recognized by decimal, padded and unsigned lease ids", () => {
@@ -65,22 +65,22 @@ test("contenders are recognized by decimal, padded and unsigned lease ids", () =
   put(store, "a/001B", 27n);
   put(store, "a/ffffffffffffffff", -1n);
   put(store, "5", 5n);
-  assert.deepEqual(contestsIn(store), ["a: 1a +2"]);
+  assert.deepEqual(locksIn(store), ["a: 1a +2"]);
 });
 
 test("the lease survey counts all locks, and lists those with the longest queues", () => {
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id <= 200n; id++) enter(store, `lock-${id}`, id);
   enter(store, "wanted", 1n, 2n);
-  const { count, listed } = finish(surveyContests(store, () => true));
-  assert.deepEqual([count, listed.length, listed.at(-1)?.name.bytes], [201, CONTESTS_LISTED_MAX, "wanted"]);
+  const { count, listed } = finish(surveyLocks(store, () => true));
+  assert.deepEqual([count, listed.length, listed.at(-1)?.name.bytes], [201, LOCKS_LISTED_MAX, "wanted"]);
 });
 
 test("the lease survey neither lists nor counts locks and leases that the user may not read", () => {
   const store = new Store(new MemoryEngine());
   enter(store, "mine", 1n);
   enter(store, "theirs", 2n);
-  const found = finish(surveyContests(store, (what) => "keys" in what && what.keys.from === "mine/"));
+  const found = finish(surveyLocks(store, (what) => "keys" in what && what.keys.from === "mine/"));
   assert.deepEqual([found.count, found.listed.map(({ name }) => name.bytes)], [1, ["mine"]]);
   assert.deepEqual(finish(rankLeases(store, { isShown: (id) => id === 1n, rankOf: Number })), { count: 1, ids: [1n] });
 });

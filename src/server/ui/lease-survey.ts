@@ -10,7 +10,7 @@ import {
 } from "../../db/mvcc/index.ts";
 import type { Contest, Excerpt, ListedLease } from "./status.ts";
 
-export const CONTESTS_LISTED_MAX = 50;
+export const LOCKS_LISTED_MAX = 50;
 export const LEASES_LISTED_MAX = 30;
 const EXCERPT_BYTES_MAX = 1024;
 /** A step of this many items takes about a millisecond. */
@@ -31,12 +31,12 @@ interface Queue {
  * Counts the locks and elections whose whole prefix the user may read, and lists those with the longest queues, by
  * name.
  */
-export function* surveyContests(
+export function* surveyLocks(
   store: StoreReader,
   mayRead: MayRead,
 ): Steps<{ readonly count: number; readonly listed: readonly Contest[] }> {
   const longest = new Shortlist<Queue>(
-    CONTESTS_LISTED_MAX,
+    LOCKS_LISTED_MAX,
     (a, b) => b.keys.length - a.keys.length || (a.prefix < b.prefix ? -1 : 1),
   );
   yield* visitQueues(store, (queue) => {
@@ -44,7 +44,7 @@ export function* surveyContests(
   });
   const queues = longest.take().sort((a, b) => (a.prefix < b.prefix ? -1 : 1));
   const listed: Contest[] = [];
-  for (const queue of queues) listed.push(...(yield* contestOf(store, queue)));
+  for (const queue of queues) listed.push(...(yield* describeLockQueue(store, queue)));
   return { count: longest.offered - (queues.length - listed.length), listed };
 }
 
@@ -101,7 +101,7 @@ function prefixOfContender(key: string, lease: LeaseId): string | undefined {
  * exception: etcd's lock clients and the Lock service also wait for unrelated older keys under the prefix. Their keys
  * have empty values, whereas Keelson's client stores the holder's name.
  */
-function* contestOf(store: StoreReader, queue: Queue): Steps<readonly Contest[]> {
+function* describeLockQueue(store: StoreReader, queue: Queue): Steps<readonly Contest[]> {
   yield;
   const { prefix, keys } = queue;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };

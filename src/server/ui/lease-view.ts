@@ -10,7 +10,7 @@ import { keyInterval, type LeaseId } from "../../db/mvcc/index.ts";
 import type { ReplicaView } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { processHost } from "../process-host.ts";
-import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
+import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyLocks } from "./lease-survey.ts";
 import type { LeaseOverview } from "./status.ts";
 
 /** The path on the peer port. The response contains only lease IDs. */
@@ -75,17 +75,17 @@ export class LeaseView {
     if (expiries === undefined) return null;
     const principal = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
     // A lease without an expiry is being revoked.
-    const ranking = { isShown: this.#sightOf(principal).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
+    const ranking = { isShown: this.#visibilityFor(principal).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
     const { ids } = await processHost.scheduler.timeSliced(rankLeases(member.watchable.store, ranking));
     return ids.map((id) => id.toString(16));
   }
 
   async #survey(principal: Principal | undefined, isCurrent: boolean): Promise<Survey> {
     const { store } = this.#parts.member.watchable;
-    const { mayRead, isShown, isRestricted } = this.#sightOf(principal);
+    const { mayRead, isShown, isRestricted } = this.#visibilityFor(principal);
     const user = isRestricted && typeof principal === "object" ? principal.name : undefined;
     const expiring = isCurrent ? await this.#expiringAtLeader(user) : undefined;
-    const contests = await processHost.scheduler.timeSliced(surveyContests(store, mayRead));
+    const contests = await processHost.scheduler.timeSliced(surveyLocks(store, mayRead));
     const rankOf = (id: LeaseId): number => store.lease(id)?.ttlSeconds ?? 0;
     const shortest = await processHost.scheduler.timeSliced(rankLeases(store, { isShown, rankOf }));
     const ids = (expiring ?? shortest.ids).filter((id) => store.lease(id) !== undefined && isShown(id));
@@ -101,7 +101,7 @@ export class LeaseView {
   }
 
   /** A restricted user sees a lease if it has keys, and the user may read all of them. */
-  #sightOf(principal: Principal | undefined) {
+  #visibilityFor(principal: Principal | undefined) {
     const { auth, watchable } = this.#parts.member;
     const { store } = watchable;
     const isPermitted: MayRead = (what) => auth.refusalOf(principal, [{ mode: "read", ...what }]) === undefined;

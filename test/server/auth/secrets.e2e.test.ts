@@ -17,7 +17,7 @@ import { callRpc, type RequestOf, type Rpc } from "../../support/wire/rpcs.ts";
 const MARK = "hush-hush-hush";
 const [PASSWORD, NEXT_PASSWORD, WRONG_PASSWORD] = [`${MARK}-1`, `${MARK}-2`, `${MARK}-3`];
 /** A key name, which the access log may contain. It is a positive control for the search. */
-const TOLD = "no-secret-at-all";
+const PUBLIC_KEY_NAME = "no-secret-at-all";
 
 /** Returns the encodings in which a text could appear in a log: plain, as bytes, or in base64 at any alignment. */
 function formsOf(text: string): readonly string[] {
@@ -40,7 +40,7 @@ function formsOf(text: string): readonly string[] {
 const isIn = (text: string, output: string): boolean => formsOf(text).some((form) => output.includes(form));
 
 /** Starts a member with the most verbose logging, and with every kind of secret file. */
-async function startTalkative(
+async function startVerboseMember(
   t: TestContext,
 ): Promise<{ member: MemberProcess; secureUrl: string; keys: readonly string[] }> {
   const authority = new TestAuthority();
@@ -92,11 +92,11 @@ async function useSecrets({ clientUrl }: MemberProcess): Promise<readonly string
   assert.deepEqual([await signIn("ann", PASSWORD), await signIn("root", PASSWORD)], [true, true]);
   await call("UserAdd", { name: "ann", password: NEXT_PASSWORD });
   await call("UserChangePassword", { name: "ann", password: NEXT_PASSWORD });
-  assert.ok((await call("Put", { key: TOLD, value: MARK })).ok);
-  const compare = [{ key: TOLD, target: 3, value: MARK }];
-  await call("Txn", { compare, success: [{ request_put: { key: TOLD, value: MARK, prev_kv: true } }] });
-  for (const token of [tokens[0], `${tokens[0]}${MARK}`, MARK]) await call("Put", { key: TOLD, value: MARK }, token);
-  await call("Put", { key: TOLD, value: MARK.repeat(200_000) });
+  assert.ok((await call("Put", { key: PUBLIC_KEY_NAME, value: MARK })).ok);
+  const compare = [{ key: PUBLIC_KEY_NAME, target: 3, value: MARK }];
+  await call("Txn", { compare, success: [{ request_put: { key: PUBLIC_KEY_NAME, value: MARK, prev_kv: true } }] });
+  for (const token of [tokens[0], `${tokens[0]}${MARK}`, MARK]) await call("Put", { key: PUBLIC_KEY_NAME, value: MARK }, token);
+  await call("Put", { key: PUBLIC_KEY_NAME, value: MARK.repeat(200_000) });
   await call("Put", { value: MARK, lease: 7 });
   await sendBroken(channel, clientUrl, tokens);
   channel.close();
@@ -105,7 +105,7 @@ async function useSecrets({ clientUrl }: MemberProcess): Promise<readonly string
 
 /** Sends truncated and malformed requests. */
 async function sendBroken(channel: Channel, clientUrl: string, tokens: readonly string[]): Promise<void> {
-  const put: Message<"PutRequest"> = { key: TOLD, value: MARK };
+  const put: Message<"PutRequest"> = { key: PUBLIC_KEY_NAME, value: MARK };
   const signIn = encode("AuthenticateRequest", { name: "ann", password: WRONG_PASSWORD });
   await channel.call("/etcdserverpb.KV/Put", encode("PutRequest", put).subarray(0, -1));
   await channel.call("/etcdserverpb.Auth/Authenticate", signIn.subarray(0, -1));
@@ -133,7 +133,7 @@ async function useTls(url: string): Promise<void> {
 }
 
 test("no secret is in the log, the access log, the metrics or an error", async (t) => {
-  const { member, secureUrl, keys } = await startTalkative(t);
+  const { member, secureUrl, keys } = await startVerboseMember(t);
   const tokens = await useSecrets(member);
   await useTls(secureUrl);
   const paths = ["/metrics", "/debug/vars", "/health", "/readyz?verbose", "/version"];
@@ -144,7 +144,7 @@ test("no secret is in the log, the access log, the metrics or an error", async (
   await member.stop();
   const output = [member.log, ...shown].join("\n");
 
-  assert.ok(isIn(TOLD, output), "the access log contains the key");
+  assert.ok(isIn(PUBLIC_KEY_NAME, output), "the access log contains the key");
   assert.match(output, /^etcd_server_has_leader 1$/m);
   assert.match(output, /--discovery-password is ignored/);
   assert.ok(output.includes('"--discovery-cacert=http://127.0.0.1:1,http://ann:***@127.0.0.1:2/ca"'));

@@ -17,20 +17,20 @@ const DELETING = "member.deleting";
 
 const CAUSES = ["removed", "moved", "damaged", "forked"] as const;
 
-export type CopyCause = (typeof CAUSES)[number];
+export type QuarantineCause = (typeof CAUSES)[number];
 
-export interface OldCopy {
+export interface QuarantinedDirectory {
   readonly directory: string;
   /** Undefined if an earlier release quarantined the directory, in which case it may be corrupt. */
-  readonly cause: CopyCause | undefined;
+  readonly cause: QuarantineCause | undefined;
 }
 
 type Layout = Pick<DataLayout, "member" | "identity" | "movedAside">;
 
 /** Returns the completely quarantined directories, newest first. */
-export function oldCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
-  const noted = notedCopies(layout, files);
-  const copies = directoriesBeside(layout, files).flatMap((directory) => {
+export function listQuarantined(layout: Layout, files: FileSystem): readonly QuarantinedDirectory[] {
+  const noted = readQuarantineList(layout, files);
+  const copies = quarantineDirectories(layout, files).flatMap((directory) => {
     const identity = path.join(directory, path.basename(layout.identity));
     if (!files.exists(identity)) return [];
     const line = noted.findIndex((copy) => copy.directory === directory);
@@ -41,8 +41,8 @@ export function oldCopies(layout: Layout, files: FileSystem): readonly OldCopy[]
 }
 
 /** Creates a quarantine directory and records its cause, unless an interrupted startup has already done so. */
-export function beginCopy(layout: Layout, copy: OldCopy & { readonly cause: CopyCause }, files: FileSystem): void {
-  const noted = notedCopies(layout, files);
+export function beginQuarantine(layout: Layout, copy: QuarantinedDirectory & { readonly cause: QuarantineCause }, files: FileSystem): void {
+  const noted = readQuarantineList(layout, files);
   if (noted.some(({ directory }) => directory === copy.directory)) return;
   const lines = [...noted, copy].map(({ directory, cause }) => `${path.basename(directory)} ${cause}\n`);
   writeDurably(layout.movedAside, lines.join(""), files);
@@ -62,7 +62,7 @@ export function outlastsRepairs(layout: DataLayout, file: string): boolean {
  * always kept, because they may hold the only copy of acknowledged writes. So is the newest corrupt directory, which is
  * needed for diagnosis.
  */
-export function expiredCopies(copies: readonly OldCopy[], max: number): readonly OldCopy[] {
+export function expiredQuarantined(copies: readonly QuarantinedDirectory[], max: number): readonly QuarantinedDirectory[] {
   const damaged = copies.find(({ cause }) => cause === "damaged");
   const perhapsDamaged = copies.find(({ cause }) => cause === "damaged" || cause === undefined);
   const unforked = copies.filter(({ cause }) => cause !== "forked");
@@ -70,10 +70,10 @@ export function expiredCopies(copies: readonly OldCopy[], max: number): readonly
 }
 
 /** Deletes quarantined directories, and finishes any interrupted deletion. Calls `onDeleted` for each directory. */
-export async function deleteCopies(
+export async function deleteQuarantined(
   { member }: Layout,
-  copies: readonly OldCopy[],
-  { files, onDeleted }: { readonly files: FileSystem; readonly onDeleted: (copy: OldCopy) => void },
+  copies: readonly QuarantinedDirectory[],
+  { files, onDeleted }: { readonly files: FileSystem; readonly onDeleted: (copy: QuarantinedDirectory) => void },
 ): Promise<void> {
   const deleting = path.join(path.dirname(member), DELETING);
   await files.removeTree(deleting);
@@ -88,14 +88,14 @@ export async function deleteCopies(
 /** Returns the disk usage of all quarantined directories, including incomplete ones. */
 export async function movedAsideBytes(layout: Layout, files: FileSystem): Promise<number> {
   let bytes = await files.sizeOf(path.join(path.dirname(layout.member), DELETING));
-  for (const directory of directoriesBeside(layout, files)) bytes += await files.sizeOf(directory);
+  for (const directory of quarantineDirectories(layout, files)) bytes += await files.sizeOf(directory);
   return bytes;
 }
 
 /** Returns the entries of the `moved-aside` file whose directories still exist. */
-function notedCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
+function readQuarantineList(layout: Layout, files: FileSystem): readonly QuarantinedDirectory[] {
   const lines = files.exists(layout.movedAside) ? files.read(layout.movedAside).split("\n") : [];
-  const present = directoriesBeside(layout, files);
+  const present = quarantineDirectories(layout, files);
   return lines.flatMap((line) => {
     const [name, word] = line.split(" ");
     const directory = present.find((each) => path.basename(each) === name);
@@ -104,13 +104,13 @@ function notedCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
   });
 }
 
-function directoriesBeside({ member }: Layout, files: FileSystem): readonly string[] {
+function quarantineDirectories({ member }: Layout, files: FileSystem): readonly string[] {
   const parent = path.dirname(member);
   const names = files.exists(parent) ? files.list(parent) : [];
   return names.filter((name) => NAME.test(name)).map((name) => path.join(parent, name));
 }
 
-function causeByMarks(file: string, files: FileSystem): CopyCause | undefined {
+function causeByMarks(file: string, files: FileSystem): QuarantineCause | undefined {
   if (path.basename(path.dirname(file)).startsWith("member.forked")) return "forked";
   try {
     const { forked, unfit, moveId } = readIdentity(file, files) ?? {};

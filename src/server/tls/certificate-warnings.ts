@@ -20,7 +20,7 @@ export interface CertificateFile {
 type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | undefined>>;
 
 /** Returns a one-line warning with advice for each problem. */
-export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
+export function certificateWarnings(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
   const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
   const mistakes = new Set<string>();
   const check = (own: CertificateFile | undefined, role: TlsRole, wrongPurpose: string): void => {

@@ -10,16 +10,16 @@ import type { DataLayout } from "./layout.ts";
 type Directory = Pick<DataLayout, "member">;
 
 /** Returns the provisional ID, generating and storing it if needed. Throws ServerConfigError if its file is corrupt. */
-export function ensureDrawnId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
+export function ensureProvisionalId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
   const present = readDrawnId(layout, files);
   if (present !== undefined) return present;
-  const id = drawId(runtime);
+  const id = randomId64(runtime);
   writeDurably(fileIn(layout), `${id.toString(16).padStart(16, "0")}\n`, files);
   return id;
 }
 
 /** Returns a random 64-bit ID. */
-export function drawId({ randomBytes }: Runtime): bigint {
+export function randomId64({ randomBytes }: Runtime): bigint {
   return randomBytes(8).readBigUInt64BE();
 }
 
