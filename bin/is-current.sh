@@ -1,9 +1,11 @@
-# The staleness check of a clone's two builds: the bundle of the programs, and the pages. Sourced by run-with-node.sh and by
-# scripts/build-stamp.mjs. It is shell because it runs before every command: Node would need several times as long for it.
+# Checks whether a clone's builds (the program bundle and the web pages) are up to date. Sourced by run-with-node.sh and
+# by scripts/build-stamp.mjs. This is a shell script because it runs before every command, and Node would take several
+# times as long.
 #
-# A build leaves the stamp node_modules/.keelson-BUILD, dated to when the build began. It names a file of the build, and the clone. The build is
-# current if that file exists, this is that clone and not a copy, and no source has changed since. find compares the change time (ctime), which no
-# tool can set back: a checkout, `touch -r` and an unpacked archive all count. A removed file changes its directory.
+# A build writes the stamp file node_modules/.keelson-BUILD, dated to the start of the build. The stamp holds the paths
+# of one output file and of the clone. The build is current if the output file exists, the clone has not been copied to
+# another path, and no source has changed since. find compares the change time (ctime), which no tool can set back, so
+# it detects a checkout, `touch -r` and an unpacked archive. Removing a file changes the ctime of its directory.
 
 # is_current bundle|site: needs $root, the directory of the clone. Sets $built to the build's directory, relative to $root.
 is_current() {

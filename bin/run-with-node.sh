@@ -25,8 +25,8 @@ run_with_node() {
   exec "$node" "$root/dist/programs/$bundle.mjs" "$@"
 }
 
-# Sets $cache to the directory for compiled code: the user's choice, else this one. A read-only directory is only slower.
-# The path is absolute, because child processes in other directories inherit it.
+# Sets $cache to the compile cache directory: NODE_COMPILE_CACHE if set, otherwise $1. A read-only directory only makes
+# startup slower. The path is absolute, because child processes in other directories inherit it.
 find_cache() {
   case $1 in
     /*) cache=${NODE_COMPILE_CACHE:-$1} ;;
@@ -34,8 +34,9 @@ find_cache() {
   esac
 }
 
-# Like find_node, but asks the Node on PATH only once. The cache has a note with that file's time of modification, and with the path of
-# the binary that ran. A version manager's shim is another file than that binary, and may start another version next time.
+# Like find_node, but caches the version check of the `node` on PATH. The cache file has the modification time of that
+# `node`, and contains the path of the binary that ran. A version manager's shim differs from that binary and may start
+# another version next time, so a shim is always checked again.
 recall_node() {
   note=$cache/node-24
   on_path=$(command -v node)
@@ -49,12 +50,13 @@ recall_node() {
   { NODE_OPTIONS= node -p process.execPath >"$note" && touch -r "$on_path" "$note"; } 2>/dev/null
 }
 
-# Sets $node to the clone's own Node, else the one on PATH. Each is asked for its version, because a file that is there may not run:
-# the clone's own needs glibc, which Alpine lacks. It runs no other programs, since a course run starts five replicas at once.
+# Sets $node to the Node installed in the clone, or else to the Node on PATH. Each candidate is run with --version,
+# because an existing binary may not work: the clone's Node needs glibc, which Alpine lacks. No other programs are run,
+# because a course run starts five replicas at once.
 find_node() {
   found=none
   for node in "$root/node_modules/node/bin/node" node; do
-    # A mistake in the user's options is for the program's own Node to report.
+    # Ignore NODE_OPTIONS here, so that an invalid option is reported when the program starts.
     version=$(NODE_OPTIONS= "$node" --version 2>/dev/null) || continue
     major=${version#v}
     major=${major%%.*}

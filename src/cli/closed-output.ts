@@ -1,4 +1,4 @@
-// The reaction to a closed pipe, as in `keelson … | head`. It is not an error, and doesn't change the exit status.
+// Handles a closed pipe, as in `keelson … | head`. It is not an error, and doesn't change the exit status.
 
 const closed = new AbortController();
 let exitsWhenClosed = true;

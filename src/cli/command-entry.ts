@@ -1,4 +1,4 @@
-// A command in the lists of the main program.
+// Describes a lazily loaded CLI command.
 import type { Command } from "commander";
 
 export interface CommandEntry {

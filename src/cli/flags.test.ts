@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { InvalidArgumentError } from "commander";
 import { existingFile, integer, listOf } from "./flags.ts";
 
-/** The message with which `parse` refuses `text`. */
+/** Returns the error message with which `parse` rejects `text`. */
 function refusal(parse: (text: string) => unknown, text: string): string {
   let message = "accepted";
   assert.throws(

@@ -13,7 +13,7 @@ import { programFor } from "./program.ts";
 
 const { files } = JSON.parse(readFileSync(path.join(PACKAGE_ROOT, "package.json"), "utf8")) as { files: string[] };
 
-/** The command that `names` lead to, and all below it. */
+/** Returns the command at the path `names`, and all its subcommands. */
 async function commandsAt(names: readonly string[]): Promise<readonly Command[]> {
   let command = await programFor(names);
   for (const name of names) command = command.commands.find((child) => child.name() === name) ?? assert.fail(name);
@@ -21,7 +21,7 @@ async function commandsAt(names: readonly string[]): Promise<readonly Command[]>
   return [command, ...below.flat()];
 }
 
-/** With one line for each flag. */
+/** Returns the help text without line wrapping, so that each flag is on one line. */
 function helpOf(command: Command): string {
   let text = "";
   command.configureOutput({
@@ -59,7 +59,7 @@ function checkPages(help: string): void {
   }
 }
 
-/** The words of each example in a help text or a page. A remark follows two spaces. */
+/** Extracts the arguments of each example in a help text or manual page. Text after two spaces is a comment. */
 function examplesIn(text: string): readonly (readonly string[])[] {
   const lines = text.replaceAll(/\\\n\s*/g, "").matchAll(/^(?: {2}|\$ )(keelson .*?)(?: {2}.*| [<|#] .*)?$/gm);
   return [...lines]
@@ -68,9 +68,7 @@ function examplesIn(text: string): readonly (readonly string[])[] {
     .map((words) => words.slice(1).map((word) => (word === "$SEED" ? "1" : word)));
 }
 
-/**
- * Reads the words of an example without running it. The files that it names are the reader's, and may be missing here.
- */
+/** Parses an example without running it. Missing files are tolerated, because examples refer to the user's files. */
 async function checkExample(words: readonly string[]): Promise<void> {
   const program = await programFor(words);
   program.hook("preAction", () => {

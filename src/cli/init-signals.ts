@@ -10,7 +10,7 @@ import { constants } from "node:os";
 export function exitOnUnhandledSignals(): void {
   if (process.pid !== 1) return;
   for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {
-    // This listener is the first, so it still counts those that `once` is about to remove.
+    // This listener runs first, so the count still includes listeners that were added with `once`.
     process.prependListener(signal, () => {
       if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal]);
     });

@@ -6,12 +6,11 @@
 // 2. Add an entry to command-groups.ts, or to db/command-list.ts if the command talks to a cluster. A command such as
 //    `keelson course log` is an entry of its parent's `subcommands`.
 // 3. Parse flag values with commander's `.choices()` or the parsers of flags.ts. For a mistake that shows only later,
-//    such as two flags that exclude each other, throw ConfigError. Lower layers throw their own kinds of UsageError.
+//    such as mutually exclusive flags, throw ConfigError. Lower layers throw their own kinds of UsageError.
 // 4. Set `process.exitCode`, because `process.exit` can cut the output short. 0 is success, 1 a failed job or a system
 //    error such as a full disk, 2 a UsageError, and 3 a bug in Keelson.
 // 5. Write results to stdout, and progress and warnings to stderr. A closed stdout exits the process, unless the
-//    command
-//    opts out (closed-output.ts).
+//    command opts out (closed-output.ts).
 import { CommanderError } from "commander";
 import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts";
 import { InputError } from "../platform/input/index.ts";

@@ -1,4 +1,4 @@
-// The running package as its user sees it: the version, the manual, and the name of the program.
+// Information about the running package: its version, the location of the manual, and the command that starts it.
 import { existsSync, realpathSync } from "node:fs";
 import path from "node:path";
 import { shellWords } from "../base/index.ts";
@@ -6,9 +6,7 @@ import { PACKAGE_ROOT, packageVersion } from "../platform/package/index.ts";
 
 export { PACKAGE_ROOT, packageVersion };
 
-/**
- * The path of a page of the manual, which clone and package hold; relative where that is inside the working directory.
- */
+/** Returns the path of a manual page. The path is relative if the page is inside the working directory. */
 export function manualPage(name: string): string {
   const file = path.join(PACKAGE_ROOT, "docs", `${name}.md`);
   const relative = path.relative("", file);

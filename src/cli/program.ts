@@ -9,8 +9,8 @@ import { packageVersion } from "./package.ts";
 import { unexpandedPaths, usageError } from "./usage-errors.ts";
 
 /**
- * The program that can parse `words`. It throws ConfigError for a mistake in them, and CommanderError after it has
- * printed help or the version.
+ * Builds the commander program for these arguments. Parsing throws ConfigError for a usage error, and CommanderError
+ * after printing help or the version.
  */
 export async function programFor(words: readonly string[]): Promise<Command> {
   const program = new Command("keelson")
@@ -28,7 +28,7 @@ export async function programFor(words: readonly string[]): Promise<Command> {
   return program;
 }
 
-/** Adds the commands to `parent`: the one that `words` begin with in full, the others as their summaries. */
+/** Adds the commands to `parent`. Only the command named by `words[0]` is loaded; the others are stubs for the help. */
 async function addCommands(
   parent: Command,
   {
@@ -48,9 +48,8 @@ async function addCommands(
 }
 
 /**
- * Makes `command` and those below it throw instead of printing and exiting, and keep their flags apart: `--replica`
- * after `course log` is the flag of `log`, not that of `course`. A command whose summary says everything needs no
- * description of its own.
+ * Configures `command` and its subcommands to throw instead of printing and exiting, and to scope flags by position:
+ * `--replica` after `course log` belongs to `log`, not to `course`. A missing description defaults to the summary.
  */
 function prepare(command: Command): void {
   if (command.description() === "")

@@ -1,21 +1,21 @@
-// The flags that make `keelson simulate` or `keelson course` run one shard, and their refusals of reports.
+// The flags that make `keelson simulate` or `keelson course` run one shard.
 import { InvalidArgumentError, Option } from "commander";
 import { formatShard, SHARDS_MAX, type Shard } from "../lab/shards/index.ts";
 import { ConfigError } from "./flags.ts";
 
-/** As typed: the index may count from 0. */
+/** The raw flag values. The shard index is zero-based if `shardBase` is "0". */
 export interface ShardFlags {
   readonly shard?: Shard;
   readonly shardBase?: "0" | "1";
 }
 
-/** --shard; `work` names what is divided. */
+/** Creates the --shard option. `work` names the units that are divided, such as "seeds". */
 export function shardOption(work: string): Option {
   const description = `split the ${work} into N shards and run shard I; combine the reports with keelson merge`;
   return new Option("--shard <I/N>", description).argParser(parseShard);
 }
 
-/** --shard-base. A container without a shell can't add 1 to its index. */
+/** Creates the --shard-base option, for containers that have no shell to add 1 to a zero-based index. */
 export function shardBaseOption(): Option {
   return new Option("--shard-base <I>", "number of the first shard: 1, or 0 for a Kubernetes Indexed Job").choices([
     "0",

@@ -1,4 +1,4 @@
-// A run in this process with a trace file beside it, if one is wanted.
+// Runs a simulation in this process, and optionally writes its trace to a file.
 
 import { messageOf } from "../base/index.ts";
 import { TraceFile } from "../course/log/index.ts";
@@ -9,9 +9,9 @@ import { ConfigError } from "./flags.ts";
 type WriteEvent = (event: TraceEvent) => void;
 
 /**
- * Runs with a writer of trace events, or without one where `file` is undefined. Throws ConfigError when the file cannot
- * be written at all; a trace that becomes incomplete later is a warning on stderr. A run that gives no verdict of its
- * own is judged by its violations.
+ * Calls `run` with a trace event writer, or with undefined if `file` is undefined. Throws ConfigError if the file
+ * cannot be opened; a later write error causes a warning on stderr. If the run writes no verdict event, a verdict is
+ * derived from its violations.
  */
 export function traced<T>(file: string | undefined, run: (write: WriteEvent | undefined) => T): T {
   using trace = file === undefined ? undefined : new RunTrace(file);

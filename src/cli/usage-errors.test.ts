@@ -1,11 +1,11 @@
-// A beginner's usual mistakes on the command line, and the cure that each error names.
+// Tests that the errors for common command-line mistakes suggest a fix.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "commander";
 import { programFor } from "./program.ts";
 import { unexpandedPaths } from "./usage-errors.ts";
 
-/** The command that the line names, with its flags read; it doesn't run. Rejects with ConfigError. */
+/** Parses a command line without running it, and returns the command. Rejects with ConfigError. */
 async function parsed(line: string): Promise<Command> {
   const words = line.split(" ");
   const program = await programFor(words);

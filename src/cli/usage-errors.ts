@@ -2,7 +2,7 @@
 import type { Command, CommanderError } from "commander";
 import { similarNames } from "../base/index.ts";
 
-/** Commands of etcdctl 2, of etcdctl 3 and of other databases, by what to do instead. */
+/** Maps commands of etcdctl v2, etcdctl v3 and other databases to advice on what to use instead. */
 const FOREIGN_COMMANDS = byWord({
   "use keelson put KEY VALUE": ["set", "write", "add", "insert", "update"],
   "use keelson get KEY": ["read", "cat", "show"],
@@ -21,7 +21,7 @@ const FOREIGN_COMMANDS = byWord({
   "etcdctl make-mirror works with Keelson": ["make-mirror"],
 });
 
-/** Verbs that mean the same; a subcommand has one of each group. */
+/** Groups of synonymous verbs, used to suggest the right subcommand. */
 const SYNONYMS: readonly (readonly string[])[] = [
   ["add", "create", "new", "grant", "save"],
   ["delete", "remove", "del", "rm", "revoke"],
@@ -33,7 +33,7 @@ const SYNONYMS: readonly (readonly string[])[] = [
   ["disable", "off"],
 ];
 
-/** Flags of etcdctl 2 and of other clients, by the flag that does the same here. */
+/** Maps flags of etcdctl v2 and other clients to the equivalent Keelson flag. */
 const UNSUPPORTED_FLAGS = byWord({
   "--endpoints": ["--peers", "-C", "--host", "--port", "--url"],
   "--cacert": ["--ca-file", "--trusted-ca-file", "--ca"],
@@ -55,7 +55,7 @@ const TIMEOUT_ADVICE = byWord({
   "this command has no time limit; stop it with Ctrl-C or SIGTERM": ["watch", "elect", "keep-alive"],
 });
 
-/** The usual first flags of etcd, which needs no command before them. */
+/** Matches common server flags. etcd takes them without a subcommand, whereas Keelson needs `serve`. */
 const MEMBER_FLAG = /^--?(name$|data-dir$|config-file$|listen-|advertise-|initial-)/;
 
 const COURSE_ALTERNATIVES =
@@ -69,7 +69,7 @@ const DASH_ADVICE: ReadonlyMap<string, string> = new Map([
   ["dev", "put -- before flags for the members: keelson dev -- FLAGS"],
 ]);
 
-/** One line on a mistake that commander found while it read the words for `command`. */
+/** Formats a commander parse error for `command` as one line with advice. */
 export function usageError(error: CommanderError, command: Command): string {
   const message = error.message.replace(/^error: /, "").replaceAll(/\s*\n\s*/g, " ");
   const [, word = ""] = /'(.*)'/.exec(message) ?? [];
@@ -123,7 +123,7 @@ function unknownOption(word: string, command: Command): string {
   if (timeoutAdvice !== undefined && !hasProgram(command)) return `${problem}; ${timeoutAdvice}`;
   const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
   const dashes = DASH_ADVICE.get(command.name());
-  // In `put key -hello` and `lock job tar --format pax`, the word is no flag of keelson, whatever it resembles.
+  // In `put key -hello` and `lock job tar --format pax`, the word is an operand, even if it resembles a keelson flag.
   const isOperand = meant.length === 0 || !word.startsWith("--") || hasProgram(command);
   if (dashes !== undefined && isOperand) return `${problem}${suggestion(meant)}; ${dashes}`;
   return `${problem}${suggestion(meant)}; allowed: ${flags.join(", ")}`;
@@ -144,7 +144,7 @@ function suggestion(names: readonly string[]): string {
   return names.length === 0 ? "" : ` (Did you mean ${names.join(" or ")}?)`;
 }
 
-/** "keelson member add". */
+/** Returns the full name of a command, such as "keelson member add". */
 function commandPath(command: Command): string {
   return command.parent === null ? command.name() : `${commandPath(command.parent)} ${command.name()}`;
 }

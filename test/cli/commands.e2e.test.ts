@@ -1,4 +1,4 @@
-// The commands that run on, start programs or meet failures, with a member of ours.
+// Tests long-running CLI commands, commands that start programs, and error handling, against a Keelson member.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";

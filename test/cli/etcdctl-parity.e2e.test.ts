@@ -1,5 +1,4 @@
-// keelson get, put, del, txn, lease, member, ... print what etcdctl prints, byte for byte: on the same member of etcd,
-// and on our own.
+// Checks that the CLI's database commands print exactly what etcdctl prints, both against etcd and against Keelson.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { after, before, describe, test } from "node:test";

@@ -12,7 +12,7 @@ import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
 
 type Event = "SIGINT" | "SIGTERM" | "closed pipe" | "lost cluster";
-/** Null: killed by a signal. "retries": it keeps reconnecting. */
+/** The exit status, null if the command is killed by a signal, or "retries" if it keeps reconnecting. */
 type Result = number | null | "retries";
 type Results = Partial<Record<Event, Result>>;
 

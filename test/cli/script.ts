@@ -1,4 +1,4 @@
-// A sequence of command lines that begins with an empty database, for etcdctl and for keelson.
+// A sequence of command lines that is run with both etcdctl and keelson, starting from an empty database.
 
 /** One command line. `$1`, `$2` ... in it stand for the leases granted so far; `input` goes to standard input. */
 export interface Step {
@@ -86,7 +86,7 @@ export const SCRIPT: readonly Step[] = [
   step("compaction 9 --physical -w json"),
   step("defrag"),
   step("snapshot save $directory/copy.db"),
-  // What fails.
+  // Commands that fail.
   step("get foo --rev 3"),
   step("get foo --rev 100000"),
   step("compaction 4"),

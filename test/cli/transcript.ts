@@ -7,18 +7,18 @@ export interface Program {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** One line of the script, and what came of it. */
+/** One line of the script and its result. */
 export interface Entry {
   readonly words: string;
   readonly stdout: string;
-  /** Without the log that etcdctl writes there. */
+  /** Excludes etcdctl's log lines. */
   readonly stderr: string;
   readonly failed: boolean;
 }
 
 /**
- * Runs the whole script. Leases, whose ids are drawn by the member, become L1, L2 ...; what is left of their time
- * becomes "left", and Raft's term T.
+ * Runs the whole script, and masks values that vary between runs: lease IDs become L1, L2 and so on, remaining TTLs
+ * become "left", and the Raft term becomes T.
  */
 export async function transcript(
   program: Program,
@@ -63,7 +63,7 @@ function leaseIn({ words }: Step, stdout: string): string | undefined {
 }
 
 function masked(text: string, leases: readonly string[], { words }: Step): string {
-  // A new member of etcd that is alone wins two elections, ours one.
+  // A new single-member cluster starts at a higher term in etcd than in Keelson.
   let result = text.replaceAll(/("raft_term":|"RaftTerm" : )\d+/g, "$1T");
   leases.forEach((lease, index) => {
     result = result.replaceAll(lease, `L${index + 1}`).replaceAll(BigInt(`0x${lease}`).toString(), `L${index + 1}`);
@@ -73,11 +73,11 @@ function masked(text: string, leases: readonly string[], { words }: Step): strin
       .replaceAll(/remaining\(\d+s\)/g, "remaining(left)")
       .replaceAll(/"(ttl|TTL)" ?: ?\d+/g, '"$1": left');
   }
-  // etcd gives the keys of a lease, and the leases that end within one second, in any order.
+  // etcd returns a lease's keys, and leases that expire within the same second, in arbitrary order.
   return /^lease (list|timetolive.* --keys)/.test(words) ? sorted(result) : result;
 }
 
-/** The characters of a text in order: equal for texts that differ in the order of their parts only. */
+/** Sorts the characters of a string, so that outputs that differ only in order compare as equal. */
 function sorted(text: string): string {
   return [...text].sort().join("").trim();
 }

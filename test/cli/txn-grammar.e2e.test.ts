@@ -1,5 +1,4 @@
-// The grammar of `keelson txn` beside etcdctl's, on generated lines. A stand-in for a member records what etcdctl
-// sends.
+// Compares the grammar of `keelson txn` with etcdctl's on generated input. A fake server records etcdctl's requests.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http2";
@@ -42,7 +41,7 @@ const FLAGS = {
   del: ["--prefix", "--from-key", "--prev-kv"],
 };
 
-/** Draws a transaction of one line. With `hasSlip`, one of its keys or values has a typing mistake. */
+/** Generates a one-line transaction. With `hasSlip`, one of its keys or values has a typing mistake. */
 function drawInput(prng: Prng, { hasSlip }: { readonly hasSlip: boolean }): string {
   const text = (parts: readonly string[]) =>
     Array.from({ length: prng.integer({ from: 0, to: 4 }) }, () => prng.pick(parts)).join("");
@@ -65,7 +64,7 @@ function drawInput(prng: Prng, { hasSlip }: { readonly hasSlip: boolean }): stri
   return prng.pick([`\n${line}\n\n\n`, `\r\n \r\n ${line} \r\n\r\n`]);
 }
 
-/** Returns undefined if the input is refused. */
+/** Returns undefined if the input is rejected. */
 function ourRequest(input: string): JsonValue | undefined {
   const reader = new TxnReader();
   try {
@@ -85,7 +84,7 @@ test("a line means what it means to etcdctl; only a mistyped one may be refused"
     const hasSlip = prng.chance(0.7);
     const input = drawInput(prng, { hasSlip });
     const ours = ourRequest(input);
-    // Comments, and spaces before the parenthesis of a comparison, are additions of ours.
+    // Comments, and spaces before the parenthesis of a comparison, are Keelson extensions.
     if (hasSlip && (ours === undefined || /[ \t]#|" \)/.test(input))) continue;
     const { stderr } = await runProgram("etcdctl", txnWords(), { input, env: { ETCDCTL_API: "3" } });
     const found = JSON.stringify({ input, ours, theirs: received, stderr });

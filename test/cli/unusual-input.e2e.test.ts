@@ -1,5 +1,5 @@
-// The commands that read files, on generated files with control characters, inherited names and deep values, and on
-// input beyond their limits. They run in this process, and believe that they write to a terminal with colors.
+// Tests the commands that read files, using control characters, Object.prototype property names, deeply nested values
+// and oversized input. The commands run in this process, with standard output faking a color terminal.
 import assert from "node:assert/strict";
 import { globSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -19,9 +19,9 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 const directory = temporaryDirectory();
 const file = path.join(directory, "input");
 const ESC = "\u001b";
-/** The first is also one of our own colors. */
+/** The first sequence is also a color that the CLI itself uses. */
 const CONTROLS = [`${ESC}[31m`, `${ESC}[2J`, `${ESC}]0;`, ..."\0\u0007\b\r\u007f\u009b\u202e\u2028"];
-/** A color from the input stands between two § signs. */
+/** Matches the CLI's own color codes. Color codes from the input are enclosed in § signs. */
 const OWN_COLOR = new RegExp(`(?<!§)${ESC}\\[\\d+m|${ESC}\\[\\d+m(?!§)`, "g");
 /** Fields that have a fixed set of values. */
 const KEYWORDS = ["type", "format", "role", "action", "phase", "outcome", "kind", "reason", "status", "stream"];
@@ -50,7 +50,7 @@ async function outputOf(command: string): Promise<string> {
   try {
     await (await programFor(words)).parseAsync(words, { from: "user" });
   } catch (error) {
-    // The checker refuses an operation whose name was changed.
+    // The checker rejects an operation whose name was changed.
     if (!(error instanceof ConfigError && command === "check")) throw error;
   } finally {
     mock.reset();
@@ -59,7 +59,7 @@ async function outputOf(command: string): Promise<string> {
   return output;
 }
 
-/** Writes lines of JSON, with every free text changed. */
+/** Writes JSON Lines, applying `change` to every free-text field. */
 function writeChanged(lines: readonly unknown[], change: (text: string) => string): void {
   const replacer = (name: string, value: unknown) =>
     typeof value === "string" && !KEYWORDS.includes(name) ? change(value) : value;

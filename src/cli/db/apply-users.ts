@@ -1,5 +1,5 @@
-// The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again
-// would end its tokens.
+// Updates a cluster's users and roles to match a file. Only differences are written, because setting a password again
+// would invalidate the user's tokens.
 import { printable, shellWords } from "../../base/index.ts";
 import { AuthCalls, keyRange, type Permission } from "../../client/index.ts";
 import { errorNameOf } from "../../client/internal/index.ts";
@@ -15,7 +15,9 @@ interface Login {
   readonly password: string;
 }
 
-/** Prints a line for each change, and ends with authentication on. It can be repeated after a failure at any step. */
+/**
+ * Applies the file, prints each change, and enables authentication. It is safe to retry after a failure at any step.
+ */
 export async function applyUsers(session: Session, { users, roles }: UsersFile): Promise<void> {
   const auth = new AuthCalls(session.connection);
   const { isEnabled } = await auth.status();
@@ -29,14 +31,14 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
     if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
   for (const [role, permissions] of roles) await applyPermissions(session, role, permissions);
   const changed: Login[] = [];
-  // A new password of root ends this command's own token, so root comes last.
+  // Changing root's password invalidates this command's own token, so root comes last.
   for (const [user, declared] of [...users].sort(([a], [b]) => Number(a === "root") - Number(b === "root"))) {
     const { password } = declared;
     const isNew = !presentUsers.includes(user);
     if (isNew) await report(auth.addUser(user, { password }), `User ${user} created`);
     await applyRoles(auth, user, declared);
     if (isNew || password === undefined) continue;
-    // Without authentication no password can be tried, and there is no token to end.
+    // While authentication is disabled, passwords cannot be tested, and there are no tokens to invalidate.
     if (isEnabled && (await signsIn(session, { name: user, password }))) continue;
     await auth.changePassword(user, password);
     changed.push({ name: user, password });
@@ -45,7 +47,10 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
   for (const user of changed) await report(requireSignIn(session, user), `Password of ${user.name} updated`);
 }
 
-/** As etcd, a member accepts and ignores a new password for a user that was created without one. */
+/**
+ * Verifies a password change. Like etcd, a member silently ignores a new password for a user that was created without a
+ * password.
+ */
 async function requireSignIn(session: Session, user: Login): Promise<void> {
   if (await signsIn(session, user)) return;
   throw new CommandFailure(

@@ -1,4 +1,4 @@
-// The list of database commands: those on keys first, then those for operators.
+// The database commands: key-value commands first, then administrative commands.
 import type { CommandEntry } from "../command-entry.ts";
 
 export const DATABASE_COMMANDS: readonly CommandEntry[] = [

@@ -10,22 +10,22 @@ export interface DiscoveryFlags {
   readonly discoverySrv?: string;
   /** Distinguishes several clusters of one domain. */
   readonly discoverySrvName?: string;
-  /** Whether members without TLS count, and certificates may be for the members' names instead of the domain. */
+  /** If true, members without TLS are included, and certificates are verified against host names, not the domain. */
   readonly insecureDiscovery: boolean;
 }
 
 export interface Discovered {
   readonly endpoints: readonly string[];
   /**
-   * The name that members' certificates must be valid for. Undefined: their own names, which a forged DNS answer could
-   * choose.
+   * The name that members' certificates must be valid for. If undefined, each member's host name is used, which a
+   * forged DNS response could control.
    */
   readonly serverName: string | undefined;
 }
 
 type Resolve = (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>;
 
-/** The options, with defaults from `variable`: the value of ETCDCTL_DISCOVERY_SRV and so on. */
+/** Creates the discovery options. `variable` looks up their defaults, such as ETCDCTL_DISCOVERY_SRV. */
 export function discoveryOptions(variable: (name: string) => string | undefined): readonly Option[] {
   return [
     new Option("--discovery-srv <domain>", "discover members from the DNS SRV records of this domain").default(
@@ -43,7 +43,7 @@ export function discoveryOptions(variable: (name: string) => string | undefined)
   ].map((option) => option.hideHelp());
 }
 
-/** Undefined without a domain. Throws ConfigError if the domain names no member. */
+/** Looks up the endpoints. Returns undefined if no domain is set, and throws ConfigError if no member is found. */
 export async function discover(
   { discoverySrv: domain = "", discoverySrvName: name = "", insecureDiscovery }: DiscoveryFlags,
   resolve: Resolve = resolveSrv,

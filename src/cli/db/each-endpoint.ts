@@ -9,10 +9,10 @@ import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
 import { CommandFailure, type DatabaseFlags, type Session } from "./session.ts";
 
-/** One endpoint's answer, or its error. */
+/** One endpoint's response, or its error. */
 export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answer: T } | { readonly error: RpcError });
 
-/** The endpoints to ask: those of the flags, or with `cluster` the client URLs of all members. */
+/** Returns the endpoints to query: --endpoints, or the client URLs of all members if `cluster` is set. */
 export async function endpointsToAsk(
   { connection, read, flags }: Session,
   { cluster, linearizable = true }: { readonly cluster: boolean; readonly linearizable?: boolean },
@@ -51,7 +51,7 @@ export async function endpointsToDiagnose(
   }
 }
 
-/** Calls `ask` with a connection to each endpoint alone, all at once; the answers are in the order of the endpoints. */
+/** Calls `ask` concurrently with a separate connection to each endpoint. The results are in endpoint order. */
 export async function askEach<T>(
   endpoints: readonly string[],
   flags: DatabaseFlags,
@@ -96,7 +96,7 @@ export async function findCurrentEndpoint({ flags, read }: Session): Promise<str
   }
 }
 
-/** Returns the answers. Prints each failure to standard error, and sets the exit status. */
+/** Returns the successful responses. Prints each failure to standard error, and sets the exit status. */
 export function reportFailedEndpoints<T>(
   answers: readonly EndpointAnswer<T>[],
   complain: (endpoint: string, reason: string) => string,

@@ -28,8 +28,8 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
 ]);
 
 /**
- * The hint for "no endpoint can be reached". Undefined for other errors, and for reasons that include their remedy, as
- * those of TLS do.
+ * Returns the hint for "no endpoint can be reached". Returns undefined for other errors, and for causes whose message
+ * already includes advice, such as TLS errors.
  */
 export function unreachableHint(error: unknown): string | undefined {
   if (!(error instanceof UnreachableError)) return undefined;
@@ -48,8 +48,8 @@ export function unreachableHint(error: unknown): string | undefined {
 }
 
 /**
- * The line that follows an error which etcdctl prints too; empty if there is no advice. Scripts compare those errors
- * with etcdctl's, so only a terminal gets the line.
+ * Returns the hint to print after an error, or "" if there is none. Hints are printed only on a terminal, because
+ * scripts may expect exactly etcdctl's error output.
  */
 export function hintLine(error: unknown, { isTTY }: { readonly isTTY?: boolean }): string {
   const name = errorNameOf(error);

@@ -1,5 +1,5 @@
-// The arguments and flags of get, put and del, and their requests. The commands share them with the lines of a
-// transaction.
+// Defines the arguments and flags of get, put and del, and converts them to requests. Used both by the commands and by
+// the parser of `keelson txn`.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Command, Option } from "commander";
 import { type KeySelection, keyRange } from "../../client/index.ts";
@@ -145,7 +145,7 @@ export function rangeRequestOf(
     maxModRevision: BigInt(flags.maxModRev),
     minCreateRevision: BigInt(flags.minCreateRev),
     maxCreateRevision: BigInt(flags.maxCreateRev),
-    // Without --order, the server's rule for an unordered answer holds, as with etcdctl.
+    // Without --order, the server chooses the default order, as with etcdctl.
     sortOrder: flags.order === undefined ? RangeRequest_SortOrder.NONE : ORDERS[flags.order],
     sortTarget: TARGETS[flags.sortBy ?? "KEY"],
     serializable: flags.consistency === "S",
@@ -177,7 +177,7 @@ export function deleteRequestOf(
   return { ...keyRange(key, selectionOf(rangeEnd, flags)), prevKv: flags.prevKv ?? false };
 }
 
-/** The key selection of the flags. Throws ConfigError if they have more than one. */
+/** Converts the flags to a key selection. Throws ConfigError if they conflict. */
 export function selectionOf(rangeEnd: Uint8Array | undefined, { prefix, fromKey }: SelectionFlags): KeySelection {
   if (prefix === true && fromKey === true) throw new ConfigError("--prefix and --from-key exclude each other");
   if (rangeEnd !== undefined && (prefix === true || fromKey === true)) {

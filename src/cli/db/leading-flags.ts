@@ -1,7 +1,7 @@
 // etcdctl's flag syntax. Shared flags may precede the command, as in `etcdctl --endpoints=h:1 get k`, and `--flag`
 // means `--flag=true`.
 
-/** The argument after one of these is never its value. */
+/** Boolean flags, which never consume the next argument. */
 const BOOLEANS = ["--insecure-skip-tls-verify", "--insecure-transport", "--insecure-discovery"];
 const WITH_VALUE = [
   "--endpoints",
@@ -21,17 +21,14 @@ const WITH_VALUE = [
 
 const WITH_SUBCOMMANDS = ["lease", "member", "user", "role", "auth", "endpoint", "snapshot", "alarm"];
 
-/** The words with "=true" where a boolean flag has no value. */
+/** Appends "=true" to each boolean flag that has no value. */
 export function withBooleanValues(words: readonly string[]): readonly string[] {
   const dashes = words.indexOf("--");
   const end = dashes === -1 ? words.length : dashes;
   return words.map((word, at) => (at < end && BOOLEANS.includes(word) ? `${word}=true` : word));
 }
 
-/**
- * The words with the shared flags that stand before the command, or before its subcommand, moved to the end or before a
- * `--`.
- */
+/** Moves shared flags that precede the command or subcommand to the end of the arguments, or to just before `--`. */
 export function withFlagsBehind(words: readonly string[]): readonly string[] {
   const moved = withLeadingFlagsBehind(words);
   const [command = "", ...rest] = moved;

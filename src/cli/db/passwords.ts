@@ -21,7 +21,7 @@ export async function credentialsOf(flags: CredentialFlags): Promise<Credentials
   return { user, password: password ?? (await typedPassword("Password: ")) };
 }
 
-/** `name` or `name:password`, as etcdctl takes them. */
+/** Splits `name` or `name:password`, as etcdctl does. */
 export function splitCredentials(text: string): { readonly user: string; readonly password: string | undefined } {
   const at = text.indexOf(":");
   return at < 0 ? { user: text, password: undefined } : { user: text.slice(0, at), password: text.slice(at + 1) };
@@ -55,7 +55,7 @@ async function readPipedLine(): Promise<string | undefined> {
   try {
     return await nextLine(stdin);
   } finally {
-    stdin.unref?.(); // an open pipe must not keep the command from ending
+    stdin.unref?.(); // an open pipe must not keep the command from exiting
   }
 }
 

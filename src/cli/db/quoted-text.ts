@@ -26,7 +26,7 @@ const UNESCAPES: Readonly<Record<string, number>> = {
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 const DECODER = new TextDecoder("utf-8", { fatal: true });
 
-/** The bytes in double quotes, as Go quotes a string: what is not printable becomes an escape. */
+/** Quotes bytes as Go quotes a string, escaping unprintable characters. */
 export function quote(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length; ) {

@@ -1,4 +1,4 @@
-// The forms that no script of command lines reaches easily; test/cli compares the others with etcdctl.
+// Tests output that is hard to produce from the command line. test/cli compares the other output with etcdctl's.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";

@@ -8,7 +8,7 @@ import { rangeRendering } from "./output/kv-renderings.ts";
 import { CommandFailure, type Session, TERMINATING_SIGNALS, untilInterrupted, whenAborted } from "./session.ts";
 
 interface Contest<Held> {
-  /** What is contended for, as messages name it. */
+  /** The name of the resource in messages. */
   readonly subject: "lock" | "leadership";
   readonly ttlSeconds: number;
   /** Waits in the queue. Must reject when `interrupted` is aborted. */

@@ -1,5 +1,4 @@
-// The common part of all database commands: the flags for connecting and printing, and the connection while a command
-// runs.
+// Code shared by all database commands: the connection and output flags, and the lifecycle of the connection.
 
 import { once } from "node:events";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -28,7 +27,7 @@ export interface DatabaseFlags extends CredentialFlags, ConnectionFlags, Discove
 /** The context of a running command. */
 export interface Session {
   readonly connection: Connection;
-  /** With the endpoints that were discovered. */
+  /** The command's flags, with `endpoints` replaced by the result of discovery, if any. */
   readonly flags: DatabaseFlags;
   readonly read: { readonly kind: "read"; readonly timeoutMs: number };
   readonly write: { readonly kind: "write"; readonly timeoutMs: number };
@@ -46,8 +45,8 @@ export class DatabaseCommand extends Command {
   }
 
   /**
-   * Like `action`, with a session before the arguments and flags. A command that must check or read its input before
-   * it connects uses `action`, and calls `inSession` itself.
+   * Like `action`, but passes a session as the first argument. A command that must validate or read its input before
+   * connecting uses `action` instead, and calls `inSession` itself.
    */
   sessionAction<Args extends unknown[]>(action: (session: Session, ...args: Args) => Promise<void>): this {
     return this.action((...args) =>

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
 
-/** Snapshots of 10 bytes, newest first. "1@5" is one of cluster 1 at revision 5. Each is named by its position. */
+/** Builds 10-byte snapshots, newest first and named by index. "1@5" means cluster 1 at revision 5. */
 function seriesOf(...origins: readonly string[]): readonly Snapshot[] {
   return origins.map((text, position) => {
     const [id = "", revision] = text.split("@");

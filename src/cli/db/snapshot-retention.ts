@@ -1,20 +1,21 @@
-// The choice of the snapshots that a series may lose.
+// Decides which snapshots in a backup directory may be deleted.
 //
-// Problem: a cluster loses all its disks, and an empty one begins in its place. If only age counted, its scheduled
-// snapshots would displace the last copy of the data.
+// Suppose that a cluster loses all its disks, and an empty cluster is bootstrapped in its place. If retention
+// considered only age, the new cluster's scheduled snapshots would displace the last copy of the data.
 //
-// Idea: a snapshot may go only if a newer one continues its history. That one has the same cluster id, and no lower
-// revision: a cluster that begins again with the same flags and without `auto` also has the same id.
+// A snapshot may therefore be deleted only if a newer snapshot has the same cluster ID and at least the same revision.
+// The ID alone is not enough: a cluster that is recreated with the same flags, and without
+// --initial-cluster-state=auto, gets the same ID.
 import type { readOrigin } from "../../server/index.ts";
 
 export interface Snapshot {
   readonly file: string;
   readonly bytes: number;
-  /** All snapshots of unknown origin count as those of one cluster. */
+  /** All snapshots of unknown origin are treated as belonging to one cluster. */
   readonly origin: ReturnType<typeof readOrigin>;
 }
 
-/** The snapshots that are damaged, or that a newer one supersedes. `series` and the result are newest first. */
+/** Returns the snapshots that are corrupt or superseded. Both `series` and the result are sorted newest first. */
 export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
   const highestRevisions = new Map<bigint | "unknown", number>();
   return series.filter(({ origin }) => {
@@ -26,7 +27,7 @@ export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
   });
 }
 
-/** The oldest expendable snapshots that free `lackingBytes`. Undefined if all of them free less. */
+/** Returns the oldest expendable snapshots whose deletion frees `lackingBytes`, or undefined if that is impossible. */
 export function toDeleteForRoom(series: readonly Snapshot[], lackingBytes: number): readonly Snapshot[] | undefined {
   const oldestFirst = expendable(series).toReversed();
   let freedBytes = 0;

@@ -9,7 +9,7 @@ import { CommandFailure } from "./session.ts";
 import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
 
 const NAME = /^snapshot-\d{8}T\d{6}Z\.db$/;
-/** A file needs a little more than its size, for the file system's own records. */
+/** Allows for file system metadata. */
 const OVERHEAD_FACTOR = 1.01;
 
 /** The file that a save writes. */
@@ -32,7 +32,7 @@ interface SeriesOptions {
  * saves into one directory must not overlap. Throws CommandFailure.
  */
 export async function saveInSeries(directory: string, { keep, makeRoom, save }: SeriesOptions): Promise<void> {
-  // The remains of killed saves would fill the disk.
+  // Remove partial files left by killed saves, which would otherwise fill the disk.
   for (const name of namesIn(directory))
     if (name.endsWith(".part") && NAME.test(path.parse(name).name)) remove(path.join(directory, name));
   const file = path.join(directory, `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`);
@@ -59,7 +59,7 @@ function reserve(directory: string, bytes: number): void {
   for (const { file } of doomed ?? []) remove(file);
 }
 
-/** A file that can't be read may be a good snapshot, and must not stop further ones. */
+/** Reads a snapshot's size and origin. An unreadable file may still be valid, and must not block new backups. */
 function inspectSnapshot(file: string): Snapshot {
   const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   try {

@@ -8,13 +8,13 @@ export interface TlsFlags {
   readonly cert?: string;
   readonly key?: string;
   readonly insecureSkipTlsVerify: boolean;
-  /** False: endpoints without http:// or https:// speak TLS, too. */
+  /** If false, endpoints without a scheme also use TLS. */
   readonly insecureTransport: boolean;
   /** The name that members' certificates must be valid for. Default: their endpoints' hosts. */
   readonly serverName?: string | undefined;
 }
 
-/** The options, with defaults from `variable`: the value of ETCDCTL_CACERT and so on. */
+/** Creates the TLS options. `variable` looks up their defaults, such as ETCDCTL_CACERT. */
 export function tlsOptions(variable: (name: string) => string | undefined): readonly Option[] {
   const file = (flag: string, description: string): Option => {
     const name = flag.slice(2);

@@ -9,7 +9,7 @@ const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const comparison = (line: string): unknown => toJson(CompareSchema, create(CompareSchema, parseComparison(line)));
 const operation = (line: string): unknown => toJson(RequestOpSchema, create(RequestOpSchema, parseOperation(line)));
 
-/** The message with which a line is refused. */
+/** Returns the parser's error message for a line, or "accepted". */
 function refusal(parse: (line: string) => unknown, line: string): string {
   try {
     parse(line);

@@ -32,14 +32,14 @@ import { hexId } from "./values.ts";
 /** The prompt of each part on a terminal. */
 export const PROMPTS = ["compares:", "success requests (get, put, del):", "failure requests (get, put, del):"] as const;
 
-/** These end an endless input. Members have much lower limits, which depend on their flags. */
+/** These limits protect against endless input. The server's configurable limits are much lower. */
 const LINES_MAX = 100_000;
 const CHARACTERS_MAX = 64_000_000;
 const SHOWN_CHARACTERS_MAX = 200;
 
 /**
- * Reads the lines of a transaction, up to the empty line that ends its third part; the last one may be left out. Throws
- * ConfigError.
+ * Parses a transaction line by line. An empty line ends each of the three parts; the last empty line is optional.
+ * Throws ConfigError.
  */
 export class TxnReader {
   readonly #parts: readonly [Comparison[], Operation[], Operation[]] = [[], [], []];
@@ -149,7 +149,7 @@ function parseRelation(text: string | undefined): Relation {
   return text === "!=" || text === "<" || text === ">" ? text : "=";
 }
 
-/** `put`, `get` or `del` with the words and flags of the command of that name. Throws ConfigError. */
+/** Parses a `put`, `get` or `del` line, which has the same syntax as the CLI command. Throws ConfigError. */
 export function parseOperation(line: string): Operation {
   let operation: Operation | undefined;
   try {

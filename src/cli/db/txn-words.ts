@@ -1,5 +1,5 @@
-// The words of a request in a transaction. A word too many turns `del KEY` into the deletion of a range, so a line
-// whose quotes are in doubt is refused.
+// Splits a request in a transaction into words. An extra word turns `del KEY` into a range deletion, so a line with
+// ambiguous quoting is rejected.
 import { ConfigError } from "../flags.ts";
 import { unquotePrefix } from "./quoted-text.ts";
 

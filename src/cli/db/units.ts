@@ -9,7 +9,7 @@ export function duration(text: string): number {
   return ms;
 }
 
-/** 872.377µs, 1.5ms, 5.000319189s: as Go prints a duration. */
+/** Formats a duration as Go does, for example 872.377µs, 1.5ms or 5.000319189s. */
 export function formatDuration(ms: number): string {
   const nanoseconds = Math.round(ms * 1e6);
   if (nanoseconds >= 60e9) {
@@ -23,7 +23,7 @@ export function formatDuration(ms: number): string {
   return nanoseconds === 0 ? "0s" : `${nanoseconds}ns`;
 }
 
-/** 20 kB, 1.3 MB: powers of 1000, one digit after the point below 10. */
+/** Formats a size in powers of 1000, with one decimal place below 10, for example 20 kB or 1.3 MB. */
 export function formatBytes(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB", "PB"];
   if (bytes < 10) return `${bytes} B`;

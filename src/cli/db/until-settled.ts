@@ -1,4 +1,4 @@
-// Retries for commands that bring the cluster into a given state, and so may start over at any point.
+// The retry loop for idempotent commands, which can safely start over at any point.
 import { setTimeout as delay } from "node:timers/promises";
 import { IndeterminateError, type RpcCode, RpcError } from "../../client/index.ts";
 import { errorNameOf } from "../../client/internal/index.ts";
@@ -7,13 +7,13 @@ import { CommandFailure, type Session } from "./session.ts";
 const PAUSE_MS = 250;
 const TRANSIENT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded"];
 
-/** A condition that an attempt needs, and that may hold later. */
+/** Thrown when a precondition does not hold yet, so that the command is retried. */
 export class NotYet extends CommandFailure {}
 
-/** Whether an error may pass by itself, as during an election or a restart. */
+/** Returns true for a temporary error, such as one caused by an election or a restart. */
 export function isTransient(error: unknown): error is Error {
   if (error instanceof NotYet || error instanceof IndeterminateError) return true;
-  // A new cluster gives this answer until all its members have connected.
+  // A new cluster returns this error until all its members have connected.
   if (errorNameOf(error) === "unsupported-by-members") return true;
   return error instanceof RpcError && TRANSIENT_CODES.includes(error.code);
 }

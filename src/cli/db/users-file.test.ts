@@ -13,7 +13,7 @@ function read(text: string): UsersFile {
   return readUsersFile(file, { PW: "secret" });
 }
 
-/** The first key of the permission whose prefix, on line 6, is written in this way. */
+/** Parses a users file that has `prefix: <written>` on line 6, and returns the start key of that permission. */
 function prefixOf(written: string): string {
   const { roles } = read(`${USERS}roles:\n  app:\n    - type: read\n      prefix: ${written}\n`);
   return Buffer.from(roles.get("app")?.[0]?.key ?? []).toString();

@@ -1,4 +1,5 @@
-// The file of `keelson auth apply`: users and roles in YAML or JSON. It names the variables that hold the passwords.
+// Parses the input of `keelson auth apply`: users and roles in YAML or JSON. Passwords are read from the environment
+// variables that the file names.
 
 import { ownValue, similarNames } from "../../base/index.ts";
 import { keyRange, type Permission } from "../../client/index.ts";
@@ -7,7 +8,7 @@ import { readYamlFile, type YamlEntry, YamlError, type YamlNode } from "../../pl
 import { ConfigError } from "../flags.ts";
 
 export interface DeclaredUser {
-  /** Undefined: the user signs in by certificate. */
+  /** Undefined if the file sets no password, as for a user who authenticates with a certificate. */
   readonly password: string | undefined;
   readonly roles: readonly string[];
 }
@@ -103,7 +104,7 @@ function parsePermission(node: YamlNode, place: string): Permission {
     throw new YamlError((given ?? node).line, `${place}: type must be one of ${PERMISSION_TYPES.join(", ")}`);
   if (key !== undefined && prefix === undefined) return { type, ...keyRange(requireText(key, `${place}: key`), {}) };
   if (key !== undefined || prefix === undefined) throw new YamlError(node.line, `${place}: needs either key or prefix`);
-  // Only "" means all keys. YAML also finds nothing in `prefix: #urgent/` and `prefix: &urgent/`.
+  // Only a quoted "" means all keys. YAML also parses `prefix: #urgent/` and `prefix: &urgent/` as empty.
   const isAll = prefix.type === "scalar" && prefix.isQuoted && prefix.written === "" && prefix.tag === undefined;
   return { type, ...keyRange(isAll ? "" : requireText(prefix, `${place}: prefix`), { prefix: true }) };
 }

@@ -8,7 +8,7 @@ export function hexId(text: string): bigint {
   return BigInt(`0x${text}`);
 }
 
-/** A lease's id is signed on the wire. */
+/** Parses a lease ID, which must fit a signed 64-bit integer. */
 export function leaseId(text: string): bigint {
   const id = hexId(text);
   if (id > 0x7fff_ffff_ffff_ffffn) throw new InvalidArgumentError("Allowed: a lease's id in hexadecimal.");

@@ -1,4 +1,4 @@
-// Warnings about environment variables that look like a command's, but that it doesn't read.
+// Warns about environment variables that resemble a supported variable but are ignored.
 import { didYouMean, similarNames } from "../../base/index.ts";
 
 const ETCDCTL_NAMES = [
@@ -21,7 +21,7 @@ const ETCDCTL_NAMES = [
 ];
 const KNOWN = ["KEELSON_ENDPOINTS", ...ETCDCTL_NAMES.map((name) => `ETCDCTL_${name}`)];
 
-/** The names of etcdctl 2. */
+/** Maps the variables of etcdctl v2 to their current names. */
 const FORMER_NAMES: ReadonlyMap<string, string> = new Map([
   ["ETCDCTL_PEERS", "ETCDCTL_ENDPOINTS"],
   ["ETCDCTL_CA_FILE", "ETCDCTL_CACERT"],
@@ -31,8 +31,8 @@ const FORMER_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * A warning for each variable that resembles one that is not set. A profile that sets the names of both etcdctl
- * versions gets none.
+ * Returns a warning for each unknown variable that resembles a supported variable. There is no warning if the supported
+ * variable is also set, as in a shell profile for both etcdctl versions.
  */
 export function misspeltVariables(environment: NodeJS.ProcessEnv): readonly string[] {
   return Object.keys(environment).flatMap((name) => {

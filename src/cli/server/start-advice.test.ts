@@ -1,4 +1,4 @@
-// The printed commands, as a shell and `keelson serve` read them.
+// Tests the suggested start commands by parsing them with a shell and with `keelson serve`.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";

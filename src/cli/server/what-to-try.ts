@@ -1,13 +1,13 @@
-// The greeting of `keelson dev` when its cluster is ready: the members, and commands to try.
+// The message that `keelson dev` prints when its cluster is ready: the members, and commands to try.
 
 import { shellWords } from "../../base/index.ts";
 import { type ClusterPlan, certificateFiles, urlAt } from "../../server/dev/index.ts";
 import { programName } from "../package.ts";
 
-/** The address of the cluster page, and commands to copy, with the ports and processes of this cluster. */
+/** Returns the web UI's URL and example commands, using this cluster's ports and process IDs. */
 export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)[]): string {
   const { members, hasTls } = plan;
-  // The first member serves the page, and is the only one that commands know without the exported endpoints.
+  // Suggest killing the last member, because the first member serves the web UI and is the CLI's default endpoint.
   const victim = members.length - 1;
   const scheme = hasTls ? "https://" : "";
   const endpoints = members.map(({ clientPort }) => `${scheme}127.0.0.1:${clientPort}`).join(",");
@@ -30,12 +30,12 @@ etcdctl and other etcd clients work with these endpoints, too.
 Ctrl-C stops all members. The next start continues with their data.`;
 }
 
-/** The page of the first member. */
+/** Returns the URL of the first member's web UI. */
 function pageUrl(plan: ClusterPlan): string {
   return `${urlAt(plan, plan.members[0]?.clientPort ?? 0)}/ui/`;
 }
 
-/** The members refuse a browser without a client certificate, and browsers import only PKCS #12. */
+/** Explains how to give a browser the required client certificate. Browsers import only PKCS #12. */
 function browserCertificate({ directory }: ClusterPlan): string {
   const { caFile, certFile, keyFile } = certificateFiles(directory);
   const command = ["openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certFile, "-inkey", keyFile];
@@ -44,7 +44,7 @@ function browserCertificate({ directory }: ClusterPlan): string {
 `;
 }
 
-/** For a terminal in any directory. */
+/** Returns `export` commands for the certificate paths, which work from any directory. */
 function certificateVariables({ directory }: ClusterPlan): string {
   const { caFile, certFile, keyFile } = certificateFiles(directory);
   const files = { ETCDCTL_CACERT: caFile, ETCDCTL_CERT: certFile, ETCDCTL_KEY: keyFile };

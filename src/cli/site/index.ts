@@ -1,4 +1,4 @@
-// The pages of web/, shown by commands: `await showSite({ page: "index.html", open: true })`.
+// Serves the pages in web/ for CLI commands. For example: `await showSite({ page: "index.html", open: true })`.
 export { type PageFlags, withPageFlags } from "./page-flags.ts";
 export { type ServedSite, type SiteOptions, serveSite } from "./server.ts";
 export { showSite } from "./show-site.ts";

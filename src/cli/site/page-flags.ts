@@ -7,7 +7,7 @@ export interface PageFlags {
   readonly port?: number;
 }
 
-/** Adds the flags, whose values `showSite` takes. */
+/** Adds the --no-open and --port flags. Pass their values to `showSite`. */
 export function withPageFlags(command: Command): Command {
   return command
     .option("--no-open", "print the address without opening the browser")

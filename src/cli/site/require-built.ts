@@ -1,11 +1,11 @@
-// The built pages as a precondition of a command.
+// Ensures that the web pages are built before a command uses them.
 import { messageOf } from "../../base/index.ts";
 import { buildSiteIfStale, readSiteFile, SITE_DIRECTORY, type SiteFile } from "../../platform/package/site/index.ts";
 import { ConfigError } from "../flags.ts";
 
 /**
- * A file of the site, which a clone builds first if it is stale. Throws ConfigError if that fails, or if the file is
- * missing.
+ * Returns a built file of the site. In a clone, a stale site is rebuilt first. Throws ConfigError if the build fails or
+ * the file is missing.
  */
 export async function requireBuilt(name: string): Promise<SiteFile> {
   try {

@@ -18,7 +18,7 @@ export interface SiteOptions {
   readonly files?: readonly ShownFile[];
   /** The fragment of the address, without the #. */
   readonly fragment?: string;
-  /** Default: any free one. */
+  /** Defaults to any free port. */
   readonly port?: number;
 }
 
@@ -31,8 +31,8 @@ export interface ServedSite {
 const BYTES = "application/octet-stream";
 
 /**
- * Lists the paths of several files. In the address they would be too long to print, and a few hundred too long to
- * request.
+ * The resource that lists the files if there are several. Putting their paths in the URL would make it too long to
+ * print, and with a few hundred files too long to request.
  */
 const LIST = "files.json";
 
@@ -72,7 +72,7 @@ export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOp
   };
 }
 
-/** The course runner calls every trace trace.jsonl: the run's name is that of its directory. */
+/** Returns a file's display name. Every course trace is called trace.jsonl, so its directory name is included. */
 function displayName(file: ShownFile): string {
   if (typeof file !== "string") return file.name;
   const name = path.basename(file);
@@ -80,7 +80,7 @@ function displayName(file: ShownFile): string {
   return name.startsWith("trace.jsonl") ? path.posix.join(directory, name) : name;
 }
 
-/** The name of a file of the site; or the status with which the request is refused. */
+/** Returns the requested file name, or an HTTP error status if the request is rejected. */
 function requestedFile({ method, url = "/", headers, socket }: IncomingMessage): string | number {
   const hosts = ["127.0.0.1", "localhost"].map((host) => `${host}:${socket.localPort}`);
   if (headers.host === undefined || !hosts.includes(headers.host.toLowerCase())) return 403;
@@ -109,6 +109,6 @@ function streamFile(response: ServerResponse, file: string): void {
     response.end();
     return;
   }
-  // Its end is fixed: a writer may still append to it.
+  // Stop at the announced length, because a writer may still be appending to the file.
   pipeline(createReadStream(file, { end: size - 1 }), response, () => {});
 }

@@ -1,12 +1,12 @@
-// Shows a run in the browser right after it was made, for the flag --view.
+// Implements --view, which opens a run's trace in the browser when the run finishes.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { showSite } from "./show-site.ts";
 
 /**
- * Makes a run that writes a trace, and shows it. Without a file of the user's, the trace is only in memory while it is
- * shown.
+ * Calls `run` with the path of a trace file, and then shows the trace. If `trace` is undefined, a temporary file is
+ * used, which is loaded into memory and deleted before the viewer opens.
  */
 export async function viewRun({
   name,

@@ -38,7 +38,7 @@ export function listAlarms({ connection, read }: Pick<Session, "connection" | "r
   return connection.unary(Maintenance.method.alarm, { action: AlarmRequest_AlarmAction.GET }, read);
 }
 
-/** Members disarm one alarm per request. */
+/** Clears all alarms. The API clears only one alarm per request. */
 async function disarmAlarms(session: Session): Promise<AlarmResponse> {
   const { connection, write } = session;
   const raised = await listAlarms(session);

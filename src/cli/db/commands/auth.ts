@@ -1,4 +1,4 @@
-// `keelson auth`: turns authentication on and off, applies a file of users, and replaces the key for tokens.
+// `keelson auth`: enables and disables authentication, applies a users file, and rotates the token signing key.
 import { Command } from "commander";
 import {
   Auth,
@@ -87,7 +87,7 @@ export function authCommand(): Command {
 
 async function apply(file: string, flags: DatabaseFlags): Promise<void> {
   continueWhenOutputIsClosed();
-  // They load the parsers of YAML and of schemas, which no other subcommand needs.
+  // Imported lazily, because no other subcommand needs the YAML and schema parsers.
   const [{ readUsersFile }, { applyUsers }] = await Promise.all([
     import("../users-file.ts"),
     import("../apply-users.ts"),

@@ -126,7 +126,7 @@ async function checkHealth(
   return { endpoint, tookMs: performance.now() - startMs, error, failure };
 }
 
-/** A cluster with an alarm answers reads, so "healthy" alone would hide that it refuses puts. */
+/** Warns about active alarms. A cluster with an alarm passes the read check even though it rejects puts. */
 async function warnOfAlarms(endpoint: string, { flags, read }: Session): Promise<void> {
   const [listed] = await askEach([endpoint], flags, (connection) => listAlarms({ connection, read }));
   if (listed === undefined) return;

@@ -47,7 +47,10 @@ export function getCommand(): Command {
     );
 }
 
-/** Joins the chunks, so that every format prints what it prints without --stream, and a failure prints no keys. */
+/**
+ * Streams the range and merges the chunks, so that the output is the same as without --stream, and a failure prints no
+ * keys.
+ */
 async function streamedRange(
   { connection, flags }: Session,
   request: ReturnType<typeof rangeRequestOf>,

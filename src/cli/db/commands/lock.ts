@@ -102,7 +102,10 @@ export function lockCommand(): Command {
     });
 }
 
-/** Without `--`, as in `keelson lock job tool --timeout 5m`, the flag is ours, and the program never receives it. */
+/**
+ * Warns about a missing `--`. In `keelson lock job tool --timeout 5m`, keelson consumes the flag, and the program never
+ * receives it.
+ */
 function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
   const words = parent?.args.slice(1) ?? [];
   let operands = 0; // the lock's name, the program, and its arguments

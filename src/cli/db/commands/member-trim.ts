@@ -31,7 +31,7 @@ interface Rollout {
   readonly to: string;
 }
 
-/** The hosts that remain: those that `pattern` gives for the numbers below `count`. */
+/** The hosts to keep: those whose peer URL matches `pattern` with a number below `count`. */
 interface Hosts {
   readonly pattern: string;
   readonly count: number;
@@ -120,7 +120,7 @@ async function check(session: Session, hosts: Hosts, { restarts }: { readonly re
   const voters = members.filter(({ isLearner }) => !isLearner);
   const surplus = surplusMembers(members, hosts).filter((member) => voters.includes(member));
   const remaining = voters.filter((voter) => !surplus.includes(voter));
-  // The first restart is the worst: each later one begins only when the hosts before it are back.
+  // The first restart is the worst case, because each later restart waits until the previous hosts are ready.
   const restarting = restarts && members.length >= TOLERANT_SIZE_MIN ? highest(remaining, hosts) : [];
   const stopping = [...surplus, ...restarting];
   if (stopping.length === 0) return void writeStdout("No voting member has to stop\n");
@@ -140,25 +140,28 @@ function warnUnchecked(reason: string): void {
   writeStderr(`keelson: warning: not checked, because ${printable(reason)}\n`);
 }
 
-/** Argo CD runs the check before its first sync, which may be the one that creates the secrets. */
+/**
+ * Describes the first missing password or certificate file, if any. Argo CD runs the check before its first sync, when
+ * the secrets may not exist yet.
+ */
 function missingSecret({ cacert, cert, key, user, password }: TrimFlags): string | undefined {
   if (user && password === undefined && !user.includes(":")) return `the password of ${user}`;
   return [cacert, cert, key].find((file) => file && !existsSync(file));
 }
 
-/** The member of the host with the highest number, if any member has one. */
+/** Returns the member with the highest host number, or an empty list if no member matches the pattern. */
 function highest(members: readonly Member[], { pattern }: Hosts): readonly Member[] {
   const numberOf = ({ peerURLs }: Member): number => Math.max(...peerURLs.map((url) => numberIn(url, pattern) ?? -1));
   const numbered = members.filter((member) => numberOf(member) >= 0);
   return numbered.sort((a, b) => numberOf(a) - numberOf(b)).slice(-1);
 }
 
-/** Only a member that has caught up with a leader answers it. */
+/** Lists the members. Succeeds only on a member that has caught up with a leader. */
 function linearizableList(connection: Connection, read: Session["read"]): Promise<MemberListResponse> {
   return connection.unary(Cluster.method.memberList, { linearizable: true }, read);
 }
 
-/** Every running member answers it. */
+/** Requests the status. Succeeds on any running member, even without a leader. */
 function status(connection: Connection, read: Session["read"]): Promise<StatusResponse> {
   return connection.unary(Maintenance.method.status, {}, read);
 }
@@ -167,7 +170,10 @@ async function listMembers({ connection, read }: Session): Promise<readonly Memb
   return (await linearizableList(connection, read)).members;
 }
 
-/** Throws CommandFailure if the pattern fits no member: with a misspelt one, every step would look safe. */
+/**
+ * Returns the members to remove. Throws CommandFailure if the pattern matches no member, because a misspelled pattern
+ * would make every step look safe.
+ */
 function surplusMembers(members: readonly Member[], { pattern, count }: Hosts): readonly Member[] {
   const urls = members.flatMap(({ peerURLs }) => peerURLs);
   if (urls.every((url) => numberIn(url, pattern) === undefined))
@@ -175,7 +181,7 @@ function surplusMembers(members: readonly Member[], { pattern, count }: Hosts): 
   return members.filter(({ peerURLs }) => peerURLs.some((url) => (numberIn(url, pattern) ?? 0) >= count));
 }
 
-/** The members that answer `call` at one of their client URLs, under their own id. */
+/** Returns the members that respond to `call` at one of their client URLs with their own member ID. */
 async function answeringMembers(
   members: readonly Member[],
   { flags, read }: Session,
@@ -186,7 +192,7 @@ async function answeringMembers(
   return members.filter(({ ID }) => answers.some((one) => "answer" in one && one.answer.header?.memberId === ID));
 }
 
-/** The number for which `pattern` gives `url`; undefined if there is none. */
+/** Returns the host number in `url`, or undefined if `url` does not match `pattern`. */
 function numberIn(url: string, pattern: string): number | undefined {
   const [before = "", after = ""] = pattern.split(PLACEHOLDER);
   const digits = url.slice(before.length, url.length - after.length);

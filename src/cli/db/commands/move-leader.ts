@@ -27,7 +27,7 @@ async function moveLeader(session: Session, target: bigint): Promise<void> {
   writeStdout(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
 }
 
-/** The error when none of the endpoints leads. It names the leader's endpoint, if a member knows it. */
+/** Builds the error for the case that no endpoint is the leader. The error includes the leader's URL, if known. */
 async function missingLeader(
   { connection, flags, read }: Session,
   statuses: readonly EndpointAnswer<StatusResponse>[],

@@ -276,7 +276,7 @@ async function restore(
   }
 }
 
-/** A file itself, the newest snapshot of a directory, or the directory of a member. */
+/** Resolves the source of a restore: a file, the newest snapshot in a directory, or a member's data directory. */
 function chooseSnapshot(path: string): string {
   if (!isDirectory(path)) return path;
   const [newest] = seriesIn(path);

@@ -1,4 +1,4 @@
-// `keelson txn`: a transaction, from standard input.
+// `keelson txn`: runs a transaction that is read from standard input.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Command } from "commander";
 import { kindOf } from "../../../client/index.ts";
@@ -69,7 +69,7 @@ async function readTransaction({
   return reader.request();
 }
 
-/** Reads what follows a complete transaction, so that the reader can refuse a request there. */
+/** Reads the input after a complete transaction, so that a stray request is reported instead of ignored. */
 async function readRest(lines: AsyncIterable<string>, reader: TxnReader): Promise<void> {
   const timer = setTimeout(() => {
     writeStderr("keelson: warning: standard input is still open after the transaction; the rest of it is not read\n");

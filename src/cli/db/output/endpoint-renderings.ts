@@ -19,7 +19,7 @@ export interface EndpointStatusAnswer {
 export interface EndpointHealth {
   readonly endpoint: string;
   readonly tookMs: number;
-  /** Undefined: healthy. */
+  /** Undefined if the endpoint is healthy. */
   readonly error: string | undefined;
 }
 

@@ -12,7 +12,7 @@ export type GoJson =
   | readonly GoJson[]
   | { readonly [name: string]: GoJson };
 
-/** Where Go's text differs from that of JSON.stringify. */
+/** The escapes in which Go's encoder differs from JSON.stringify. */
 const GO_ESCAPES: Readonly<Record<string, string>> = {
   "<": "\\u003c",
   ">": "\\u003e",
@@ -34,7 +34,7 @@ export function writeJson(value: GoJson): string {
     .join(",")}}`;
 }
 
-/** A message, or an object with its fields, as Go's encoder sees it. */
+/** Converts a protobuf message, or a plain object with the same fields, to the value that Go would encode. */
 export function jsonOf(schema: DescMessage, message: object | undefined): { [name: string]: GoJson } {
   const json: { [name: string]: GoJson } = {};
   if (message === undefined) return json;
@@ -53,7 +53,7 @@ export function jsonOf(schema: DescMessage, message: object | undefined): { [nam
   return json;
 }
 
-/** Undefined: zero or empty, and so left out. */
+/** Returns undefined for a zero or empty field, which Go omits. */
 function fieldJson(field: DescField, value: unknown): GoJson | undefined {
   if (field.fieldKind === "list") {
     if (!Array.isArray(value) || value.length === 0) return undefined;
@@ -90,9 +90,9 @@ function isList(value: object): value is readonly GoJson[] {
   return Array.isArray(value);
 }
 
-/** JSON's text, with the characters that Go escapes for the sake of HTML and JavaScript. */
+/** Encodes a JSON string, and also escapes the characters that Go escapes for HTML and JavaScript safety. */
 function writeString(text: string): string {
-  // Each escape is matched as a whole, so that the "b" after an escaped backslash begins none.
+  // Match each escape sequence as a whole, so that a "b" after an escaped backslash is not mistaken for \b.
   return JSON.stringify(text).replaceAll(/\\.|[<>&\u2028\u2029]/g, (token) => GO_ESCAPES[token] ?? token);
 }
 

@@ -22,16 +22,16 @@ import { hexText } from "../quoted-text.ts";
 import { jsonOf } from "./go-json.ts";
 import { cell, type Field, headerFields, type Rendering, type Rows } from "./rendering.ts";
 
-// Answers come from the client's own decoder, where a count is a number, or from protobuf, where it is a bigint.
+// Responses come from the client's own decoder, where a count is a number, or from protobuf, where it is a bigint.
 type PutAnswer = PutResult | PutResponse;
 type RangeAnswer = GetResult | RangeResponse;
 type DeleteAnswer = DeleteResult | DeleteRangeResponse;
 type KeyValueAnswer = ClientKeyValue | KeyValue;
 
 export interface RangeOutputOptions {
-  /** In the simple form, values without keys. */
+  /** In the simple format, print values without their keys. */
   readonly valuesOnly?: boolean;
-  /** In the simple form, the number of keys. */
+  /** In the simple format, print only the number of keys. */
   readonly countOnly?: boolean;
 }
 
@@ -138,12 +138,12 @@ function simpleKeyValue({ key, value }: KeyValueAnswer, hex: boolean): string {
   return `${bytesText(key, hex)}\n${bytesText(value, hex)}\n`;
 }
 
-/** A character for each byte: keys and values need not be UTF-8, and are printed as they are. */
+/** Decodes bytes as Latin-1 or formats them as hex, so that data that is not UTF-8 is printed without loss. */
 function bytesText(bytes: Uint8Array, hex: boolean): string {
   return hex ? hexText(bytes) : Buffer.from(bytes).toString("latin1");
 }
 
-/** The bytes of a text of `bytesText`. */
+/** Converts text built with `bytesText` back to bytes. */
 function bytesFrom(text: string): Uint8Array {
   return Buffer.from(text, "latin1");
 }

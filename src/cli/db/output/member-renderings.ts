@@ -31,7 +31,7 @@ export function membersRendering(response: MemberListResponse): Rendering {
   };
 }
 
-/** With the environment that the new member is to be started with. */
+/** Renders the result of `member add`, including the environment variables for starting the new member. */
 export function memberAddedRendering(name: string, response: MemberAddResponse): Rendering {
   return {
     simple: () => `${changeLine("added to", response.member?.ID ?? 0n, response)}\n${startEnvironment(name, response)}`,

@@ -32,7 +32,7 @@ const WRONG = RIGHT.replace(/1\n$/, "2\n");
 const right = file("right.log", RIGHT);
 const wrong = file("wrong.log", WRONG);
 const malformed = file("malformed.log", `${RIGHT}0\t:ok\t:read\t1\n`);
-// Dozens of clients at a time, and no value that says whose it is.
+// A history that is expensive to check: dozens of concurrent clients, and values that do not identify their writer.
 const hard = file(
   "hard.jsonl",
   registerHistory({ seed: "hard", clients: 60, operations: 400, values: 50, reads: 0.5, cas: 0.1, unknown: 0 })

@@ -182,7 +182,7 @@ function report(file: string, result: RecordedCheckResult, options: CheckOptions
 }
 
 function formatResult(file: string, result: RecordedCheckResult): string {
-  // Without a line there was no history to judge: a missing file, damaged gzip, or a trace of apps.
+  // Line 0 means that there was no history to check: a missing file, corrupt gzip data, or an application trace.
   if (result.verdict === "malformed") return `${file}: ${result.line === 0 ? "not checked" : "malformed"}\n`;
   const { model, operations, parts, steps: taken, initial } = result;
   const beginning = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;

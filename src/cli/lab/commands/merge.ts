@@ -1,4 +1,4 @@
-// `keelson merge`: joins the reports of shards, and ends as the single run would have.
+// `keelson merge`: merges shard reports, with the same summary and exit status as an unsharded run.
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Command } from "commander";
@@ -56,7 +56,7 @@ async function merge(names: readonly string[], flags: MergeFlags): Promise<void>
   else mergeCampaign(parts, flags);
 }
 
-/** Directories serve containers, which have no shell to expand `*.json`. */
+/** Expands a directory to its JSON files. This is useful in containers that have no shell to expand `*.json`. */
 function filesAt(name: string): readonly string[] {
   if (statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
   const files = readdirSync(name).filter((file) => file.endsWith(".json") && !file.startsWith("."));

@@ -80,7 +80,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
     throw new ConfigError(
       `--seed ${seed}: this seed does not fail; give one that keelson simulate reports as failed, with the same --system and --replicas`,
     );
-  writeOutput(flags.out, ""); // an unwritable file should not cost the whole search
+  writeOutput(flags.out, ""); // fail before the search if the file is not writable
   writeStderr(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
   const { last, how } = await shrinkUntil(scenarioOf(report), flags);
   if (last === undefined) {

@@ -1,4 +1,4 @@
-// `keelson simulate`: a campaign of many seeds, a single seed, or an exhaustive search.
+// `keelson simulate`: runs a batch of seeds, a single seed, or an exhaustive search.
 import { randomInt } from "node:crypto";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import os from "node:os";
@@ -255,7 +255,8 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   const state = await campaign.run().finally(() => status.close());
   const report = reportOf(state, whole);
   try {
-    // First, because a closed pipe ends the process. Unlike a checkpoint, this write must not fail unnoticed.
+    // Write the report before printing, because a closed pipe exits the process. Unlike a failed checkpoint, a failure
+    // here is fatal.
     if (file !== undefined) writeReportFile(file, report);
   } finally {
     const colors = wantsColors(process.stdout, process.env);
@@ -265,7 +266,7 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   }
 }
 
-/** Without a range, `--minutes` starts at a random seed, so that each campaign explores new ones. */
+/** Without a range, `--minutes` starts at a random seed, so that each invocation explores new seeds. */
 function chooseSeeds({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   if (seeds !== undefined) return seeds;
   if (limit === undefined) return DEFAULT_SEEDS;
@@ -274,7 +275,7 @@ function chooseSeeds({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   return { from, to: SEED_MAX };
 }
 
-/** The first signal stops the campaign and keeps its result; a second one kills the process. */
+/** The first signal stops the batch and keeps its result; a second one kills the process. */
 function interruptOnSignals(campaign: Campaign): { readonly status: number } {
   const ended = { status: 0 };
   for (const [signal, number] of [
@@ -295,7 +296,7 @@ function finish(text: string, failed: boolean, interrupted = 0): void {
   process.exitCode = failed ? 1 : interrupted;
 }
 
-/** Fails on an unwritable report before the campaign, not after it. */
+/** Checks that the report is writable before any seeds are run. */
 function requireWritable(file: string): void {
   try {
     mkdirSync(path.dirname(path.resolve(file)), { recursive: true });
@@ -309,7 +310,7 @@ function toJson(value: unknown): string {
   return JSON.stringify(value, null, 2);
 }
 
-/** Accepts minutes, fractions too. */
+/** Parses a number of minutes, which may be fractional. */
 const minutes: ValueParser<number> = (text) => {
   const value = Number(text);
   if (text.trim() === "" || !(value > 0 && value <= 100_000)) {

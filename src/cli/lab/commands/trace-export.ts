@@ -58,7 +58,7 @@ Regular expression for ShiViz: ${SHIVIZ_EXPRESSION}`,
 async function runExport(file: string, options: TraceExportOptions): Promise<void> {
   const exporter = exporterFor(options);
   const filter = filterOf({ ...options, all: options.all || options.perfetto === true });
-  // An export that may still fail is written as a whole, so that an incomplete one isn't taken for the result.
+  // Buffer the formats that can fail on a size limit, so that a failure leaves no partial output.
   const charactersMax = options.perfetto === true ? PIECE_CHARACTERS : Number.POSITIVE_INFINITY;
   const pieces = exportPieces(selectedEvents(file, filter), { exporter, charactersMax });
   const first = await pieces.next();

@@ -23,7 +23,7 @@ export function traceHtmlCommand(): Command {
     .requiredOption("-o, --out <file>", "output file")
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {
-      // A file that is no trace is refused; of a damaged one, the page shows what precedes the damage.
+      // Reject a file that is not a trace. If the trace is corrupt later on, the page shows the intact part.
       for await (const _ of readTrace(file)) break;
       const name = path.basename(file);
       const bytes = await writePage({ name, kind: "trace", content: readTraceBytes(file), file: out, flag: "--out" });

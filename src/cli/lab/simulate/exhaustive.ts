@@ -18,7 +18,7 @@ const REDRAW_MS = 1000;
 /** The result of a search. */
 export interface ExhaustiveReport extends ExhaustiveResult {
   readonly bounds: SearchBounds;
-  /** Every state within the bounds was visited, or a rule is broken. */
+  /** True if the search visited every state within the bounds, or found a violation. */
   readonly isComplete: boolean;
   readonly wallMs: number;
 }

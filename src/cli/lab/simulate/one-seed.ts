@@ -20,7 +20,7 @@ export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string 
   });
 }
 
-/** The simulator doesn't know whether the cluster size came from --replicas, which a replay must repeat. */
+/** Adds the replay command to the run event. The command must repeat --replicas, which the simulator does not know. */
 function withReplayCommand(event: TraceEvent, { kind, replicas }: ClusterJob, seed: string): TraceEvent {
   if (event.type !== "run" || replicas === undefined) return event;
   return { ...event, replay: replayCommand(systemOfKind(kind), seed, replicas) };

@@ -1,4 +1,4 @@
-// The display of a campaign, on a terminal of every width, and on none.
+// Tests the progress line of `keelson simulate` at every terminal width, and without a terminal.
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import type { CampaignProgress } from "../../../lab/campaign/index.ts";
@@ -14,7 +14,7 @@ const HALF_WAY: CampaignProgress = {
   limitMs: undefined,
 };
 
-/** What a display has written after `ms`. */
+/** Returns the display's output after `ms` milliseconds. */
 function written(progress: CampaignProgress, { ms, columns }: { ms: number; columns?: number }): string {
   mock.timers.enable({ apis: ["setInterval"] });
   let text = "";

@@ -1,11 +1,11 @@
-// The progress line of a campaign.
+// The progress line of `keelson simulate`.
 import type { CampaignProgress } from "../../../lab/campaign/index.ts";
 import { progressBar } from "../../../platform/terminal/index.ts";
 
 const BAR_CELLS_MAX = 24;
 const BAR_CELLS_MIN = 6;
 
-/** The counters, after a bar if a terminal of this `width` has space for one. */
+/** Formats the counters, preceded by a progress bar if one fits into `width` columns. */
 export function formatProgress(progress: CampaignProgress, width: number | undefined): string {
   const counters = formatCounters(progress);
   const cells = Math.min(BAR_CELLS_MAX, (width ?? 0) - counters.length - "[]  ".length);
@@ -26,7 +26,7 @@ function formatCounters(progress: CampaignProgress): string {
   ].join("  ");
 }
 
-/** The progress from 0 to 1, by runs or by time, whichever ends the campaign first. */
+/** The progress from 0 to 1, by runs or by time, whichever is closer to its limit. */
 function shareDone({ runs, total, elapsedMs, limitMs }: CampaignProgress): number {
   const byRuns = total === undefined ? 0 : runs / total;
   return Math.min(1, Math.max(byRuns, limitMs === undefined ? 0 : elapsedMs / limitMs));

@@ -4,7 +4,7 @@ import { invokeText, returnText, stateText } from "../../../lab/analysis/index.t
 import type { Decision, Scenario, SeedReport } from "../../../lab/simulator/index.ts";
 import type { SendEvent, TraceEvent } from "../../../lab/trace/index.ts";
 
-/** Decisions, role changes and crashes are always shown; of all other rows only this many at the end. */
+/** The number of final rows to show in full. Earlier rows are shown only if they are significant, such as crashes. */
 const LAST_ROWS = 40;
 
 interface Row {

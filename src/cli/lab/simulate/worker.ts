@@ -1,4 +1,4 @@
-// The program of a worker process of `keelson simulate`.
+// The entry point of a `keelson simulate` worker process.
 import { prepareCourseJob } from "../../../course/distribution/index.ts";
 import type { CourseConfig } from "../../../course/runner/index.ts";
 import { prepareJob, serve } from "../../../lab/campaign/index.ts";

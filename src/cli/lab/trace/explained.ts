@@ -25,7 +25,7 @@ const BEFORE_MS = 1000;
 const AFTER_MS = 100;
 const LINES_MAX = 20;
 
-/** A story as text, from its badge to its advice. */
+/** Formats the explanation of a violation: its title, the steps that led to it, and the suggested fix. */
 function storyText(found: Story): string {
   const { badge, title, detail, question, steps, toChange, order } = found;
   const paper = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
@@ -71,7 +71,7 @@ export function momentText(
     .join("\n");
 }
 
-/** A whole run: its name and verdict, then its diagnosis, or the story of its broken rule, or how it ends. */
+/** Formats a run's name and verdict, followed by its diagnosis, an explanation of the violation, or its final state. */
 export function runText(recording: Recording): string {
   const diagnosis = diagnose(recording);
   const { verdict, causes } = diagnosis;
@@ -104,7 +104,7 @@ function endText(recording: Recording): string {
     .join("\n");
 }
 
-/** Repeats a deterministic run to record it, and returns its story. Undefined if no rule is broken. */
+/** Repeats a deterministic run to record it, and explains its violation. Returns undefined if there is none. */
 export function storyOfRun(run: (observe: (event: TraceEvent) => void) => void): string | undefined {
   const recording = new Recording();
   run((event) => recording.add(event));

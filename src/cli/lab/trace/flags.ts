@@ -22,7 +22,7 @@ const terms: ValueParser<{ readonly from: number; readonly to: number }> = (text
   return { from: Number(from), to: Number(to) };
 };
 
-/** Accepts names of anything, separated by commas. */
+/** Creates a parser for a comma-separated list of names. `words` describes the names in error messages. */
 function names(words: string): ValueParser<readonly string[]> {
   return listOf({ pattern: /./, words });
 }

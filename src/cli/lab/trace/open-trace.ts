@@ -54,7 +54,7 @@ export async function* readTrace(
   }
 }
 
-/** The file of a trace, given by itself or by the directory of its run. Throws ConfigError. */
+/** Resolves a trace file or a run directory to the path of the trace file. Throws ConfigError. */
 export function traceAt(place: string): string {
   try {
     if (!statSync(place).isDirectory()) return place;

@@ -36,8 +36,8 @@ export interface PrintResult {
 const CHUNK_LINES = 2000;
 
 /**
- * Prints the events of a trace that pass the filter. Throws ConfigError when the file isn't a trace, or lacks what the
- * flags name.
+ * Prints the events that pass the filter. Throws ConfigError if the file is not a trace, or if the flags refer to a
+ * node or event that it does not contain.
  */
 export async function printTrace(file: string, options: PrintOptions): Promise<PrintResult> {
   const { filter, around, output } = options;

@@ -1,5 +1,5 @@
-// The search for a keyframe to start reading at, using the index at a trace's end. A trace without an index is read
-// from its start.
+// Finds a keyframe to start reading at, using the index at the end of a trace. A trace without an index is read from
+// the start.
 import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
@@ -18,10 +18,10 @@ export interface SeekPoint {
 
 const inflate = promisify(gunzip);
 
-/** An index of some thousand keyframes fits; with a longer one the trace is read from its start. */
+/** Enough for an index of several thousand keyframes. If the index is larger, the trace is read from the start. */
 const TAIL_BYTES = 512 * 1024;
 const HEAD_BYTES = 1024 * 1024;
-/** If the head or the tail unpacks to more, the trace is read from its start, in chunks. */
+/** If the head or the tail decompresses to more than this, the trace is streamed from the start. */
 const UNPACKED_BYTES_MAX = 64 * HEAD_BYTES;
 
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 0x08]);
@@ -40,8 +40,8 @@ export async function findSeekPoint(handle: FileHandle, fromMs: number): Promise
   const index = isGzipped ? await gzippedIndex(tail) : indexIn(tail.toString("utf8"));
   const place = index?.keyframes.findLast(({ at, offset }) => at < fromMs && offset < stat.size);
   if (place === undefined) return undefined;
-  // Offsets do not survive a conversion: a file that was packed, unpacked or saved with other line ends is read from
-  // its start.
+  // The offsets are invalid if the file was later compressed, decompressed or saved with other line endings. Such a
+  // file is read from the start.
   const expected = isGzipped ? GZIP_MAGIC : KEYFRAME_BEGIN;
   const found = await bytesAt(handle, { from: place.offset, count: expected.length });
   if (!found.equals(expected)) return undefined;
@@ -70,7 +70,7 @@ async function gzippedIndex(tail: Buffer): Promise<TraceIndex | undefined> {
     try {
       return indexIn((await inflate(tail.subarray(start), { maxOutputLength: UNPACKED_BYTES_MAX })).toString("utf8"));
     } catch {
-      // These three bytes were part of something else.
+      // The magic number occurred by chance inside compressed data.
     }
   }
   return undefined;
@@ -82,7 +82,10 @@ function indexIn(text: string): TraceIndex | undefined {
   return parsed.kind === "index" ? parsed.index : undefined;
 }
 
-/** Empty if the head is damaged or too large. Reading from the start then reports any damage. */
+/**
+ * Decompresses the start of the file. Returns an empty buffer if it is corrupt or too large; the sequential read then
+ * reports any corruption.
+ */
 async function unpackedStart(head: Buffer): Promise<Buffer> {
   // Z_SYNC_FLUSH returns partial output, although the member continues beyond this chunk.
   return inflate(head, { finishFlush: 2, maxOutputLength: UNPACKED_BYTES_MAX }).catch(() => Buffer.alloc(0));

@@ -24,7 +24,7 @@ export async function* selectedEvents(file: string, filter: EventFilter): AsyncG
   }
 }
 
-/** Refuses ids that a trace does not have. */
+/** Throws ConfigError if a requested node ID does not occur in the trace. */
 export function requireNodes(asked: readonly string[] | undefined, known: readonly string[], flag = "--node"): void {
   const unknown = asked?.find((id) => !known.includes(id));
   if (unknown !== undefined) throw new ConfigError(`${flag} ${unknown}: the trace has ${known.join(", ")}`);

@@ -66,7 +66,7 @@ function counts(byName: Readonly<Record<string, MessageCounts>>): string[][] {
   ]);
 }
 
-/** A heading and a table, the first column to the left; nothing when there are no rows. */
+/** Formats a titled table, with numeric columns aligned to the right. Returns no lines if there are no rows. */
 function section(
   title: string,
   headings: readonly string[],

@@ -2,7 +2,7 @@
 import { printable } from "../../../base/index.ts";
 import { type CertificateFacts, certificateFacts, DAY_MS } from "../../../server/certificates/index.ts";
 
-/** "valid until 2027-12-23", of the first certificate in a PEM text. */
+/** Formats the expiry date of the first certificate in a PEM string, as in "valid until 2027-12-23". */
 export function describeValidity(cert: string): string {
   const [first] = certificateFacts(cert);
   return `valid until ${first === undefined ? "?" : formatDate(first.notAfter)}`;

@@ -20,10 +20,7 @@ function hostIn(text: string): string {
   throw new InvalidArgumentError("Allowed: host names, IP addresses or URLs, separated by commas.");
 }
 
-/**
- * Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with
- * colons.
- */
+/** Collects the values of the repeatable --serial flag. Accepts hexadecimal serial numbers with or without colons. */
 export function addSerials(text: string, before: readonly string[] = []): readonly string[] {
   const numbers = text.split(",").map((number) => number.trim().replaceAll(":", "").toUpperCase());
   if (numbers.every((number) => /^[0-9A-F]{1,40}$/.test(number))) return [...before, ...numbers];

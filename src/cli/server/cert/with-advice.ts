@@ -1,4 +1,4 @@
-// File operations of `keelson cert` whose errors name the command that helps.
+// File operations for `keelson cert`, with error messages that suggest a command to fix the problem.
 
 import { shellWords } from "../../../base/index.ts";
 import {

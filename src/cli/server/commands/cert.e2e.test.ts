@@ -27,7 +27,7 @@ function cert(...words: readonly string[]): Outcome {
   return { status, stdout, stderr };
 }
 
-/** Runs a command that must succeed; gives what it prints. */
+/** Runs a command that must succeed, and returns its output. */
 function ok(...words: readonly string[]): string {
   const { status, stdout, stderr } = cert(...words);
   assert.deepEqual({ status, stderr }, { status: 0, stderr: "" });

@@ -17,7 +17,7 @@ export function serveCommand(): Command {
     );
 }
 
-/** As `etcd --version`, from which scripts read the version. */
+/** Prints the versions in the format of `etcd --version`, which scripts parse. */
 function printVersions(): void {
   writeStdout(`etcd Version: ${ETCD_VERSION}\nKeelson Version: ${packageVersion()}\n`);
 }

@@ -11,7 +11,7 @@ export interface ColumnsOptions {
   /** Characters in a line. */
   readonly width: number;
   readonly paint: Paint;
-  /** Put the number of each entry's first event before its time, and how many heartbeats were left out before it. */
+  /** Whether to start each row with its event number and the number of heartbeats omitted before it. */
   readonly numbered?: boolean;
 }
 
@@ -21,7 +21,7 @@ const FOLDED_WIDTH = 7;
 const GAP = " │ ";
 /** Narrower columns are unreadable, so lines exceed the requested width instead. */
 const COLUMN_WIDTH_MIN = 10;
-/** A longer text is cut: it is in the log file in full. */
+/** Longer text is truncated. The log file has the full text. */
 const CELL_LINES_MAX = 6;
 
 /** The lines of the view: a heading, then each entry in one or more lines. */
@@ -101,7 +101,7 @@ export class ColumnLayout {
     });
   }
 
-  /** Cuts a text into lines of the column's width, between words where that wastes little. */
+  /** Wraps text to the column width, preferably at word boundaries. */
   #fit(text: string): readonly string[] {
     const width = this.#columnWidth;
     const lines: string[] = [];

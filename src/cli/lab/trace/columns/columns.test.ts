@@ -1,4 +1,4 @@
-// The column view: entries of logs and traces, filters, and exact drawings.
+// Tests the column view: conversion of logs and traces, filters, and the exact output.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -23,7 +23,7 @@ function draw(
   return [...drawColumns(entries, { replicas, width, paint: paintFor({ colors }) })];
 }
 
-/** The entries of a trace beside a log that says nothing: messages only. */
+/** Returns only a trace's message entries, by combining the trace with an empty log. */
 function messagesOf(trace: readonly TraceEvent[], replicas = REPLICAS): readonly ColumnEntry[] {
   return entriesOf({ lines: [], trace }, replicas);
 }

@@ -9,7 +9,7 @@ export type EntryRole = LogRole | TraceRole;
 export interface EntryCell {
   readonly replica: string;
   readonly text: string;
-  /** Undefined: unchanged since the replica's last cell. */
+  /** Undefined if the role has not changed since the replica's previous cell. */
   readonly role?: EntryRole | undefined;
   /** Why the text stands out, if it does. */
   readonly tone?: "error" | "lost" | "runner";
@@ -21,14 +21,14 @@ export interface ColumnEntry {
   readonly at: number;
   /** The value that `--type` matches: a message's type, "out", "err", or a kind of event such as "kill". */
   readonly type: string;
-  /** Entries of the whole run have no cells, but this text across all columns. */
+  /** Text that spans all columns. A run-wide entry has a banner instead of cells. */
   readonly banner?: string;
   readonly cells: readonly EntryCell[];
   /** The event's number, if it comes from a trace. */
   readonly number?: number;
-  /** The number of omitted heartbeats before it. */
+  /** The number of heartbeats omitted before this entry. */
   readonly folded?: number;
-  /** It is the event named by --around. */
+  /** True for the event that --around selects. */
   readonly marked?: boolean;
 }
 

@@ -21,10 +21,7 @@ export class EventRows {
   readonly #state: RunState;
   #heartbeats = 0;
 
-  /**
-   * `columns`: the replicas that are shown; `state` is kept up to date by the caller, which applies each event before
-   * `add`.
-   */
+  /** `columns` lists the replicas to show. The caller must apply each event to `state` before calling `add`. */
   constructor({ columns, state }: { readonly columns: readonly string[]; readonly state: RunState }) {
     this.#rows = new MessageRows(columns);
     this.#state = state;

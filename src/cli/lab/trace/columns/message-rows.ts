@@ -12,7 +12,7 @@ import type { ColumnEntry, EntryCell } from "./entries.ts";
 type SendEvent = Extract<TraceEvent, { type: "send" }>;
 type EndEvent = Extract<TraceEvent, { type: "deliver" | "drop" }>;
 
-/** A receiver's cell is beside the sender's when the message arrived within this time. */
+/** A delivery shares the sender's row if the message arrived within this time. */
 const SAME_ROW_MS = 1;
 
 /** One entry that may still grow. */
@@ -40,7 +40,7 @@ export class MessageRows {
   readonly #inFlight = new Map<number, { readonly send: SendEvent; readonly row: Row }>();
   #marked: number | undefined;
 
-  /** `replicas`: those that have columns. */
+  /** `replicas` lists the replicas that have a column. */
   constructor(replicas: readonly string[]) {
     this.#known = new Set(replicas);
   }
@@ -61,7 +61,7 @@ export class MessageRows {
     return finished;
   }
 
-  /** Adds an arrival or a loss. A late one, or that of a duplicate, gets a separate entry. */
+  /** Adds a delivery or a drop. A delayed or duplicate message gets a separate entry. */
   outcome(event: EndEvent, { number, marked = false }: EventContext = {}): readonly ColumnEntry[] {
     const finished = this.#finishBefore(event.at);
     const { id, from, to, message } = event;
@@ -161,13 +161,15 @@ function messageNote(body: JsonValue | undefined, summary: string | undefined): 
   return `${requestMark(body)}${electionMark(body)}${summary === undefined ? "" : `: ${summary}`}`;
 }
 
-/** A message's term and verdict: " t5 refused". Only the body is classified, because the type is printed beside it. */
+/**
+ * Formats a message's term and result, such as " t5 refused". Uses only the body, because the type is already shown.
+ */
 function electionMark(body: JsonValue | undefined): string {
   const { term, isYes } = classifyMessage({ message: "", body });
   return `${term === undefined ? "" : ` t${term}`}${isYes === false ? " refused" : ""}`;
 }
 
-/** The start of the MID in a client's request or in its answer; empty for other messages. */
+/** The start of the MID in a client's request or in its response; empty for other messages. */
 function requestMark(body: JsonValue | undefined): string {
   if (typeof body !== "object" || body === null || !("MID" in body)) return "";
   return typeof body.MID === "string" ? ` #${body.MID.slice(0, 4)}` : "";

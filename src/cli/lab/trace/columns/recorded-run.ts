@@ -65,7 +65,7 @@ function isMessage({ type }: TraceEvent): boolean {
   return type === "send" || type === "deliver" || type === "drop";
 }
 
-/** Whether the runner writes it to the merged log. */
+/** Whether the runner writes the event to the merged log. */
 function isLogged(event: TraceEvent): boolean {
   return event.type === "replica-output" || logEventOf(event) !== undefined;
 }
