@@ -17,7 +17,7 @@ function refusal(parse: (text: string) => unknown, text: string): string {
   return message;
 }
 
-test("integer accepts its bounds and nothing beyond them, no fraction, no other notation", () => {
+test("the integer flag parser rejects out-of-range values, fractions and non-decimal notation", () => {
   const parse = integer({ from: 1, to: 64 });
   assert.deepEqual([parse("1"), parse("64"), parse("007")], [1, 64, 7]);
   for (const text of ["0", "65", "-1", "1.5", "1e1", "0x10", "", " 7", "seven", "NaN"]) {
@@ -25,7 +25,7 @@ test("integer accepts its bounds and nothing beyond them, no fraction, no other 
   }
 });
 
-test("existingFile accepts a file, and neither a directory nor nothing", () => {
+test("existingFile accepts a file, and rejects a directory or a missing path", () => {
   assert.equal(existingFile(import.meta.filename), import.meta.filename);
   assert.match(refusal(existingFile, import.meta.dirname), /a directory/);
   assert.match(refusal(existingFile, `${import.meta.filename}.missing`), /a file that exists/);

@@ -47,7 +47,7 @@ function checkDefaults(help: string): void {
     assert.ok(line.split(/default:/).length <= 2, `one default: ${line}`);
     assert.doesNotMatch(line, /\((the )?default\)|default: (default|undefined|null)\b|\) \((?!choices|default: )/);
     const [, description = "", fallback] = /^(.*) \(default: (\d{2,})\)$/.exec(line) ?? [];
-    assert.ok(fallback === undefined || !description.endsWith(fallback), `the default is said once: ${line}`);
+    assert.ok(fallback === undefined || !description.endsWith(fallback), `the default appears once: ${line}`);
   }
 }
 

@@ -39,6 +39,6 @@ export function shardOf({ shard, shardBase }: ShardFlags): Shard | undefined {
 function parseShard(text: string): Shard {
   const [, index, count] = /^(\d{1,9})\/(\d{1,9})$/.exec(text)?.map(Number) ?? [];
   if (index === undefined || count === undefined || count < 1 || count > SHARDS_MAX)
-    throw new InvalidArgumentError(`Allowed: I/N as 2/4, with N from 1 to ${SHARDS_MAX}.`);
+    throw new InvalidArgumentError(`Allowed: I/N, such as 2/4, with N from 1 to ${SHARDS_MAX}.`);
   return { index, count };
 }

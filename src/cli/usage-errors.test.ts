@@ -64,7 +64,7 @@ const CURES: Readonly<Record<string, RegExp>> = {
 };
 
 for (const [line, message] of Object.entries(CURES))
-  test(`the error of keelson ${line} names the cure`, () =>
+  test(`the usage error for keelson ${line} suggests a fix`, () =>
     assert.rejects(parsed(line), { name: "ConfigError", message }));
 
 test("shrink takes --out like the other commands, and --output", async () => {

@@ -10,7 +10,7 @@ import { KEELSON } from "../support/repository.ts";
 import { type Outcome, RunningProgram, runKeelson } from "../support/run-program.ts";
 import { postToGateway } from "../support/wire/gateway.ts";
 
-describe("commands on a database", () => {
+describe("CLI database commands", () => {
   let cluster: Cluster;
   let endpoint: string;
 
@@ -102,7 +102,7 @@ describe("commands on a database", () => {
     assert.deepEqual([failing.status, failing.stderr], [1, "Error: false exited with status 1\n"]);
   });
 
-  test("watch tells from where it could begin, when its revision is compacted", async () => {
+  test("watch reports the oldest available revision if its start revision is compacted", async () => {
     const { header } = JSON.parse(await ok("put", "compacted", "v", "-w", "json"));
     await ok("compact", String(header.revision));
     const { status, stderr } = await run(["watch", "compacted", "--rev", "1"]);
@@ -110,7 +110,7 @@ describe("commands on a database", () => {
     assert.match(stderr, new RegExp(`required revision has been compacted; the oldest .* is ${header.revision}\\)\n$`));
   });
 
-  test("lock holds the lock while a program runs, whose status is its own", async () => {
+  test("lock holds the lock while a program runs, and exits with the program's status", async () => {
     const script = "echo $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 7";
     const { status, stdout } = await run(["lock", "l", "--", "sh", "-c", script]);
     assert.equal(status, 7);
@@ -118,7 +118,7 @@ describe("commands on a database", () => {
     assert.equal(await ok("get", "l/", "--prefix", "--count-only"), "0\n");
   });
 
-  test("a lock that is interrupted is the next one's", async () => {
+  test("interrupting lock passes the lock to the next waiter", async () => {
     const first = start("lock", "queue");
     await first.prints(/^queue\/[0-9a-f]+\n/);
     const second = start("lock", "queue");
@@ -132,7 +132,7 @@ describe("commands on a database", () => {
     assert.equal(await ok("lease", "list"), "found 0 leases\n");
   });
 
-  test("a program is ended when its lock is lost", async () => {
+  test("lock terminates its program when the lock is lost", async () => {
     const lock = start("lock", "lost", "--ttl", "2", "--", "sh", "-c", "echo held; exec sleep 600");
     await lock.prints("held");
     const [, lease = ""] = (await ok("lease", "list")).trim().split("\n");
@@ -141,7 +141,7 @@ describe("commands on a database", () => {
     assert.equal(lock.stderr, "Error: lost the lock: its lease could not be renewed in time\n");
   });
 
-  test("elect leads until Ctrl-C, and those who listen see it", async () => {
+  test("elect leads until Ctrl-C, and elect --listen prints the leader", async () => {
     const listening = start("elect", "-l", "e");
     const leading = start("elect", "e", "host-1");
     await leading.prints(/^e\/[0-9a-f]+\nhost-1\n/);
@@ -153,7 +153,7 @@ describe("commands on a database", () => {
     assert.equal(await ok("get", "e/", "--prefix", "--count-only"), "0\n");
   });
 
-  test("lease keep-alive ends with the lease", async () => {
+  test("lease keep-alive fails when the lease is revoked", async () => {
     const lease = /^lease ([0-9a-f]+)/.exec(await ok("lease", "grant", "3"))?.[1] ?? "";
     const alive = start("lease", "keep-alive", lease);
     await alive.prints(`lease ${lease} keepalived with TTL(3)\nlease ${lease} keepalived with TTL(3)\n`);
@@ -162,7 +162,7 @@ describe("commands on a database", () => {
     assert.equal(alive.stderr, "Error: etcdserver: requested lease not found\n");
   });
 
-  test("snapshot save leaves a whole file, or none", async () => {
+  test("snapshot save writes a complete file or no file", async () => {
     const file = path.join(cluster.directory, "saved.db");
     assert.equal(await ok("snapshot", "save", file), `Snapshot saved at ${file}\n`);
     assert.ok(readFileSync(file).length > 32 && !existsSync(`${file}.part`));
@@ -171,7 +171,7 @@ describe("commands on a database", () => {
     assert.match(nowhere.stderr, /^Error: could not open .*where\.part \(ENOENT/);
   });
 
-  test("tables, hexadecimal bytes, a value from standard input, flags before the command", async () => {
+  test("the CLI supports table and hex output, values from standard input, and flags before the command", async () => {
     assert.equal((await run(["put", "shown", "-"], "a\u0000b")).status, 0);
     assert.match(await ok("--write-out", "table", "get", "shown"), /│ shown │ "a\\x00b" │/);
     assert.equal(await ok("--hex", "get", "shown", "--print-value-only"), "\\x61\\x00\\x62\n");
@@ -179,7 +179,7 @@ describe("commands on a database", () => {
     assert.match(await ok("endpoint", "health", "--cluster"), /is healthy: successfully committed proposal: took = /);
   });
 
-  test("a password from standard input needs no newline, but must be there", async () => {
+  test("a password from standard input needs no newline, and a missing password is an error", async () => {
     assert.equal((await run(["user", "add", "zed"], "secret")).stdout, "User zed created\n");
     const missing = { status: 2, stdout: "", stderr: "keelson: no password given\n" };
     assert.deepEqual(await run(["user", "add", "root"]), missing);
@@ -192,7 +192,7 @@ describe("commands on a database", () => {
     assert.equal(await open.ended(), 0);
   });
 
-  test("a member that denies an ordinary user the read is healthy", async () => {
+  test("endpoint health treats permission denied as healthy", async () => {
     await ok("user", "add", "root:r");
     await ok("user", "grant-role", "root", "root");
     await ok("user", "add", "ann:secret");
@@ -204,7 +204,7 @@ describe("commands on a database", () => {
     }
   });
 
-  test("a password that an editor or PowerShell saved is the password that is typed", async () => {
+  test("a password from standard input may have a byte order mark, CRLF or UTF-16 encoding", async () => {
     const utf16 = Buffer.from("\uFEFFgrün\r\n", "utf16le");
     assert.equal((await run(["user", "add", "bob"], "\uFEFFgrün\r\n")).stdout, "User bob created\n");
     await ok("auth", "enable");
@@ -216,7 +216,7 @@ describe("commands on a database", () => {
     }
   });
 
-  test("a member that cannot be reached is named, with the reason", async () => {
+  test("the error for an unreachable member includes its endpoint and the cause", async () => {
     const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
     const words = ["--endpoints", endpoint, "--dial-timeout", "1s"];
     const get = await run([...words, "get", "k"]);
@@ -233,14 +233,14 @@ describe("commands on a database", () => {
     assert.match(health.stderr, /is unhealthy: failed to commit proposal: .*\nError: unhealthy cluster\n$/);
   });
 
-  test("a program that is quoted with its arguments is refused with the cure", async () => {
+  test("lock suggests a fix if the program and its arguments are quoted as one word", async () => {
     assert.match(
       (await run(["lock", "job", "ls -l"])).stderr,
       /^Error: cannot run ls -l: .*; give the program and its/,
     );
   });
 
-  test("a peer port is recognized as one", async () => {
+  test("connecting to a peer port suggests using the client port", async () => {
     const { stderr } = await run(["get", "k", "--endpoints", cluster.member(0).peerUrl, "--dial-timeout", "1s"]);
     assert.match(stderr, /; this may be a peer port \(2380 by default\) or another service: give a client port/);
   });
@@ -250,16 +250,16 @@ describe("commands on a database", () => {
     ["get a b --prefix", "with --prefix or --from-key only a key is allowed, no range_end"],
     ["get a --print-value-only -w json", "--print-value-only is for --write-out=simple only"],
     ["get a --endpoints ftp://127.0.0.1:1", /allowed: http:\/\/ and https:\/\/, not ftp:\/\//],
-    ["put a b --ignore-value", "--ignore-value allows no value"],
+    ["put a b --ignore-value", "--ignore-value cannot be used with a value"],
     ["put a b --lease xyz", /Allowed: an id in hexadecimal/],
     ["lease grant soon", /Allowed: an integer from 0/],
     ["elect e", "give a proposal, or --listen"],
     ["watch a b c", "too many keys: b c; put -- before the program to run"],
     ["member add m --peer-urls here", /Allowed: http:\/\/host:port/],
     ["role grant-permission app constructor k", /Allowed: read, write, readwrite/],
-    ["txn", /the transaction is cut short/],
+    ["txn", /the transaction is incomplete/],
   ] as const) {
-    test(`keelson ${line} is one clear line and status 2`, async () => {
+    test(`keelson ${line} prints a one-line usage error and exits with 2`, async () => {
       const { status, stdout, stderr } = await run(line.split(" "));
       assert.deepEqual([status, stdout, stderr.match(/\n/g)?.length], [2, "", 1], stderr);
       if (typeof message === "string") assert.equal(stderr, `keelson: ${message}\n`);

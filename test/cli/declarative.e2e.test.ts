@@ -20,7 +20,7 @@ function assertFails({ status, stderr }: Outcome, expected: number, message: Reg
   assert.equal(status, expected);
 }
 
-test("member trim removes stopped members from a number upwards, and --check counts the running ones", async () => {
+test("member trim removes stopped members with high host numbers, and --check verifies the quorum", async () => {
   await using cluster = await Cluster.start({ product: "keelson", size: 3 });
   await using client = new Client({ endpoints: cluster.endpoints, requestTimeoutMs: 60_000 });
   // The ports serve as the hosts' numbers.
@@ -45,15 +45,15 @@ test("member trim removes stopped members from a number upwards, and --check cou
   assertFails(await trim(1, "--rollout=a:b"), 2, /need --check/);
   for (const flag of ["--cacert=missing.crt", "--user=root"])
     assertFails(await trim(1, "--check", "--skip-without-secrets", flag), 0, /not checked, because .* is missing/);
-  await eventually("it refuses a running member", async () => {
-    assertFails(await trim(portOf(high), "--command-timeout=1s"), 1, new RegExp(`still run; stop ${high.name}`));
+  await eventually("trim rejects a running member", async () => {
+    assertFails(await trim(portOf(high), "--command-timeout=1s"), 1, new RegExp(`still running; stop ${high.name}`));
   });
 
   await middle.stop();
-  await eventually("it counts the stopped member out", async () => {
+  await eventually("the check excludes the stopped member", async () => {
     assertFails(await trim(portOf(high), "--check", "--dial-timeout=1s"), 1, new RegExp(`start ${middle.name} first`));
   });
-  await eventually("a restart would end the quorum", async () => {
+  await eventually("a restart would lose the quorum", async () => {
     assertFails(
       await checkRollout("a:b"),
       1,
@@ -63,7 +63,7 @@ test("member trim removes stopped members from a number upwards, and --check cou
   assert.equal((await checkRollout("a:a")).status, 0);
   await high.stop();
   const unchecked = await trim(portOf(middle), "--check", "--command-timeout=300ms");
-  assertFails(unchecked, 0, /not checked, because no quorum answers/);
+  assertFails(unchecked, 0, /not checked, because no quorum is reachable/);
 
   await cluster.startMembers([middle]);
   await eventually("the stopped member restarts first, as in the repair of a failed rollout", async () =>
@@ -74,7 +74,7 @@ test("member trim removes stopped members from a number upwards, and --check cou
   assert.deepEqual(remaining.sort(), [low.peerUrl, middle.peerUrl, stranger].sort());
 });
 
-test("auth apply writes only the differences to its file", async () => {
+test("auth apply changes only the users and roles that differ from the file", async () => {
   await using cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });
   const file = path.join(cluster.directory, "users.yaml");
   const apply = (text: string, env: NodeJS.ProcessEnv = {}): Promise<Outcome> => {
@@ -147,7 +147,7 @@ test("snapshot save --keep deletes older snapshots only after a success, and res
   const restore = (from: string): Promise<Outcome> =>
     runKeelson(["snapshot", "restore", from, `--data-dir=${temporaryDirectory()}`]);
   assert.match((await restore(directory)).stdout, new RegExp(`^Restoring .*${newest}\nRestored member`));
-  assertFails(await restore(temporaryDirectory()), 2, /the directory has no file of snapshot save --keep/);
+  assertFails(await restore(temporaryDirectory()), 2, /the directory contains no snapshots from snapshot save --keep/);
 });
 
 test("snapshot save --keep spares the last snapshot of another cluster, and of an earlier release", async () => {

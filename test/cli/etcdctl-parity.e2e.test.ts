@@ -33,7 +33,7 @@ describe("the database commands print what etcdctl prints", { skip: skipWithout(
   after(() => cluster?.stop());
 
   for (const product of ["etcd", "keelson"] as const) {
-    test(`against ${product}`, async () => {
+    test(`the CLI's output matches etcdctl's when run against ${product}`, async () => {
       const found = await transcriptAgainst(product, {
         command: KEELSON,
         environment: { KEELSON_ENDPOINTS: endpoint() },

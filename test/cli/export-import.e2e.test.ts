@@ -81,7 +81,7 @@ for (const product of PRODUCTS) {
       assert.equal(child.exitCode, 1);
     });
 
-    test("a key that gets a lease between the comparison and the write keeps it", async () => {
+    test("import skips a key that gets a lease between the comparison and the write", async () => {
       const importer = new Importer(client.connection, parseKeyFile(records("b/", 9)), new AbortController().signal);
       await importer.plan();
       await client.put("b/1003", "held", { ttlSeconds: 600 });
@@ -112,7 +112,7 @@ for (const product of PRODUCTS) {
       );
     });
 
-    test("an oversized value is found before the first write", async () => {
+    test("import detects an oversized value before the first write", async () => {
       const { status, stderr } = await run(["import"], records("c/", 50) + records("c/z", 1, "x".repeat(300_000)));
       assert.match(stderr, /with 0 keys written.*\(line 51\).*--max-request-bytes/s);
       assert.deepEqual([status, await countKeys("c/")], [1, 0]);
@@ -196,7 +196,7 @@ for (const product of PRODUCTS) {
       assert.deepEqual([(await run(["import"], input)).status, await countKeys("f/")], [0, 400]);
     });
 
-    test("a user needs permission only for the keys involved", async () => {
+    test("export and import need permission only for the keys involved", async () => {
       for (const name of ["root", "app"]) {
         await client.auth.addUser(name, "secret");
         await client.auth.addRole(name);

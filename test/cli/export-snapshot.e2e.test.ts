@@ -8,7 +8,7 @@ import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
 
 for (const product of PRODUCTS) {
-  test(`earlier revisions of ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, async (t) => {
+  test(`export reads earlier revisions of ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, async (t) => {
     const { client, directory, run } = await startShell(product);
     const save = async (file: string) => assert.equal((await run(["snapshot", "save", file])).status, 0);
     const exportFrom = (file: string, ...flags: string[]) => run(["export", "a/", "--snapshot", file, ...flags]);
@@ -37,7 +37,7 @@ for (const product of PRODUCTS) {
       assert.equal((await exportFrom("small.db", "--user=root")).stdout, '{"key":"a/small","value":"first"}\n');
     });
 
-    await t.test("the error for a compacted revision says where to look", async () => {
+    await t.test("export suggests a backup if the revision is compacted", async () => {
       const live = await run(["export", `--rev=${revision - 1}`]);
       assert.match(live.stderr, /compacted; use --snapshot/);
       const saved = await exportFrom("backup.db", `--rev=${revision - 1}`);

@@ -33,14 +33,14 @@ describe("commands on a member that requires certificates", { concurrency: true 
     await resources.disposeAsync();
   });
 
-  test("flags, before the command or behind it", async () => {
+  test("TLS flags work before and after the command", async () => {
     const put = await run(["put", "flags", "v", "--endpoints", `https://${endpoint}`, ...flags]);
     assert.deepEqual(put, { status: 0, stdout: "OK\n", stderr: "" });
     const words = ["--insecure-skip-tls-verify", `--endpoints=${endpoint}`, ...flags.slice(2), "get", "flags"];
     assert.equal((await run(words)).stdout, "flags\nv\n");
   });
 
-  test("variables", async () => {
+  test("TLS settings are read from ETCDCTL_ environment variables", async () => {
     const env = {
       ETCDCTL_ENDPOINTS: `https://${endpoint}`,
       ETCDCTL_CACERT: file("ca.crt"),
@@ -60,7 +60,7 @@ describe("commands on a member that requires certificates", { concurrency: true 
       /: the server's certificate comes from an unknown authority/,
     ],
     ["a missing file", ["--cacert", "nowhere.crt"], 2, /^keelson: --cacert: ENOENT: no such file or directory/],
-    ["a certificate alone", ["--cert", file("alice.crt")], 2, /^keelson: --cert: it needs its private key, too$/],
+    ["a certificate without a key", ["--cert", file("alice.crt")], 2, /^keelson: --cert: the matching private key is also required$/],
     [
       "the wrong key",
       [...flags.slice(2, 5), file("ca.key")],
@@ -68,7 +68,7 @@ describe("commands on a member that requires certificates", { concurrency: true 
       /^keelson: --key: \S+ca\.key belongs to another certificate$/,
     ],
   ] as const) {
-    test(`${name} is one line`, async () => {
+    test(`connecting over TLS with ${name} prints a one-line error`, async () => {
       const outcome = await run(["get", "k", "--endpoints", endpoint, ...words]);
       assert.equal(outcome.status, status);
       assert.match(outcome.stderr.trimEnd(), message);

@@ -76,7 +76,7 @@ function ourRequest(input: string): JsonValue | undefined {
   }
 }
 
-test("a line means what it means to etcdctl; only a mistyped one may be refused", {
+test("txn parses a line as etcdctl does, and rejects only lines with a typo", {
   skip: skipWithout("etcdctl"),
 }, async () => {
   for (const seed of chosenSeeds(300)) {
@@ -92,7 +92,7 @@ test("a line means what it means to etcdctl; only a mistyped one may be refused"
   }
 });
 
-test("nothing is sent if a request follows the last part, or the input ends within a character", async () => {
+test("txn sends nothing if a request follows the last part, or the input ends in a partial character", async () => {
   for (const input of ["\nput a 1\n\n\nput a 2\n", Buffer.from("\n\ndel café", "latin1")]) {
     const { status, stderr } = await runKeelson(txnWords(), { input });
     assert.deepEqual([status, received], [2, []], stderr);

@@ -82,7 +82,7 @@ test("no control character of a trace reaches the terminal", async () => {
   }
 });
 
-test("nor does one of a scenario or a report", async () => {
+test("no control character in a scenario or report reaches the terminal", async () => {
   const marked = JSON.stringify(`§${CONTROLS.join("§")}`).slice(1, -1);
   const scenario = readFileSync(
     path.join(ROOT, "test/lab/simulator/replay/first-members-written-once.scenario"),
@@ -104,7 +104,7 @@ test("commands write text only through the functions that escape it", () => {
   assert.deepEqual(direct, ["src/cli/db/session.ts"]);
 });
 
-test("a name that every object inherits is a name like any other", async () => {
+test("trace commands handle names such as constructor and __proto__", async () => {
   for (const name of ["constructor", "__proto__"]) {
     for (const replaced of ["n1", "n3", "c1", "x", "put", "RequestVote", "election", "linearizable"]) {
       writeChanged(SMALL, (text) => (text === replaced ? name : text));
@@ -118,7 +118,7 @@ test("a name that every object inherits is a name like any other", async () => {
   }
 });
 
-test("values at the limit of depth are processed, and deeper ones refused", async () => {
+test("trace commands accept JSON at the nesting limit, and reject deeper values", async () => {
   for (const [open, close] of [
     ["[", "]"],
     ['{"a":', "}"],
@@ -140,7 +140,7 @@ test("values at the limit of depth are processed, and deeper ones refused", asyn
   }
 });
 
-test("a huge file and an endless device are refused with the limit", async () => {
+test("commands reject a huge file or an endless device, and report the size limit", async () => {
   writeFileSync(file, "");
   truncateSync(file, 600_000_000);
   const client = `--endpoints=127.0.0.1:${await freePorts(1)}`;

@@ -25,7 +25,8 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
   const presentUsers = await auth.users();
   if (!presentUsers.includes("root") && users.get("root")?.password === undefined && session.flags.cert === undefined)
     throw new CommandFailure(
-      "root would have no password, and could be locked out for good; give it a passwordEnv, or connect with its --cert",
+      "root would have no password, and could be locked out permanently; " +
+"give it a passwordEnv, or connect with its --cert",
     );
   for (const role of new Set(["root", ...roles.keys()]))
     if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
@@ -54,7 +55,8 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
 async function requireSignIn(session: Session, user: Login): Promise<void> {
   if (await signsIn(session, user)) return;
   throw new CommandFailure(
-    `${user.name} can't sign in with the new password. A user that was created without one never gets one: run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
+    `${user.name} can't sign in with the new password. A user created without a password cannot be given one: ` +
+`run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
   );
 }
 

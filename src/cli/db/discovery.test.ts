@@ -14,23 +14,23 @@ async function resolve(name: string) {
   return found;
 }
 
-test("members with and without TLS are found by the records of their domain", async () => {
+test("SRV discovery finds both TLS and plaintext members", async () => {
   const found = await discover({ discoverySrv: "example.com", insecureDiscovery: true }, resolve);
   const endpoints = ["https://db-1.example.com:2379", "http://db-2.example.com:2380"];
   assert.deepEqual(found, { endpoints, serverName: undefined });
 });
 
-test("secure discovery takes members with TLS only, whose certificates are for the domain", async () => {
+test("secure SRV discovery returns only TLS members and verifies certificates against the domain", async () => {
   const found = await discover({ discoverySrv: "example.com", insecureDiscovery: false }, resolve);
   assert.deepEqual(found, { endpoints: ["https://db-1.example.com:2379"], serverName: "example.com" });
 });
 
-test("a name chooses among the clusters of a domain", async () => {
+test("--discovery-srv-name selects one of a domain's clusters", async () => {
   const flags = { discoverySrv: "example.com", discoverySrvName: "blue", insecureDiscovery: true };
   assert.deepEqual((await discover(flags, resolve))?.endpoints, ["http://db-3.example.com:2379"]);
 });
 
-test("a domain without records is an error, and no domain is none", async () => {
+test("SRV discovery fails for a domain without records, and is skipped without a domain", async () => {
   const message =
     /^--discovery-srv example\.org: no member found: querySrv ENOTFOUND _etcd-client-ssl\._tcp\.example\.org$/;
   await assert.rejects(discover({ discoverySrv: "example.org", insecureDiscovery: false }, resolve), { message });

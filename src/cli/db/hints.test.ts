@@ -8,7 +8,7 @@ const cureOf = (...obstacles: readonly Obstacle[]): string =>
   unreachableHint(new UnreachableError(obstacles.map((obstacle) => ({ endpoint: "h:1", reason: "", obstacle })))) ??
   "none";
 
-test("the hint for an unreachable member depends on the obstacle", () => {
+test("the hint for an unreachable member depends on the cause of the connection failure", () => {
   assert.match(cureOf("refused-locally"), /`npm start`/);
   assert.match(cureOf("refused"), /--listen-client-urls/);
   assert.match(cureOf("unknown-host"), /host name/);

@@ -5,10 +5,10 @@ import { isInClone, PACKAGE_ROOT, programName } from "../package.ts";
 
 const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
   ["empty-user", "authentication is on: sign in with --user NAME, or set ETCDCTL_USER"],
-  ["wrong-password", "check --user and the password; root sets a new one with `user passwd NAME`"],
+  ["wrong-password", "check --user and the password; root can reset it with `user passwd NAME`"],
   [
     "permission-denied",
-    "sign in with another --user, or let root grant the keys with `role grant-permission ROLE readwrite KEY`",
+    "sign in with another --user, or have root grant access with `role grant-permission ROLE readwrite KEY`",
   ],
   ["no-root-user", "add it first: `user add root`"],
   ["no-root-role", "grant it first: `user grant-role root root`"],
@@ -17,7 +17,7 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
   ["lease-not-found", "the lease has expired, or never existed; `lease list` shows the IDs"],
   ["empty-key", 'to select all keys, give the key "" with --prefix'],
   ["member-not-found", "`member list` shows the IDs"],
-  ["no-leader", "a majority of the members must be running; `endpoint status` shows which ones answer"],
+  ["no-leader", "a majority of the members must be running; `endpoint status` shows which ones respond"],
   ["learner", "give a voting member in --endpoints; `member list` shows them"],
   [
     "not-capable",

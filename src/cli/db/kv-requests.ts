@@ -179,7 +179,7 @@ export function deleteRequestOf(
 
 /** Converts the flags to a key selection. Throws ConfigError if they conflict. */
 export function selectionOf(rangeEnd: Uint8Array | undefined, { prefix, fromKey }: SelectionFlags): KeySelection {
-  if (prefix === true && fromKey === true) throw new ConfigError("--prefix and --from-key exclude each other");
+  if (prefix === true && fromKey === true) throw new ConfigError("--prefix and --from-key are mutually exclusive");
   if (rangeEnd !== undefined && (prefix === true || fromKey === true)) {
     throw new ConfigError("with --prefix or --from-key only a key is allowed, no range_end");
   }

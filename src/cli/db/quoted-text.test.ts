@@ -15,7 +15,7 @@ test("quote escapes what Go's %q escapes, and nothing else", () => {
   for (const [bytes, text] of cases) assert.equal(quote(bytes), text);
 });
 
-test("what quote writes, unquotePrefix reads", () => {
+test("unquotePrefix round-trips the output of quote", () => {
   for (let first = 0; first < 256; first += 1) {
     const bytes = Uint8Array.of(first, 0x80, 0x22, 255 - first, 0x5c);
     const read = unquotePrefix(`${quote(bytes)} rest`);
@@ -23,7 +23,7 @@ test("what quote writes, unquotePrefix reads", () => {
   }
 });
 
-test("unquotePrefix reads octal, \\u and raw texts", () => {
+test("unquotePrefix reads octal, \\u and raw strings", () => {
   const read = (text: string): string | undefined => {
     const found = unquotePrefix(text);
     return found && Buffer.from(found.bytes).toString();
@@ -32,7 +32,7 @@ test("unquotePrefix reads octal, \\u and raw texts", () => {
   assert.equal(read("`raw \\n` and more"), "raw \\n");
 });
 
-test("unquotePrefix refuses a text without end, and escapes that Go has not", () => {
+test("unquotePrefix rejects unterminated strings and escapes that are invalid in Go", () => {
   for (const text of ['"open', "plain", '"\\q"', '"\\x1"', '"\\400"', '"\\U00110000"', '"line\nbreak"', ""]) {
     assert.equal(unquotePrefix(text), undefined, text);
   }

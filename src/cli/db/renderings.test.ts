@@ -28,7 +28,7 @@ const text = (rendering: Rendering, format: Format, hex = false): string =>
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const key = Buffer.from("k");
 
-test("keys and values are printed byte for byte, whatever they are", () => {
+test("binary keys and values are printed byte for byte", () => {
   const value = Uint8Array.of(0xff, 0x00, 0xc3);
   const response = create(RangeResponseSchema, { header, kvs: [{ key, value, lease: 255n }], count: 1n });
   assert.deepEqual([...render(rangeRendering(response), { format: "simple", hex: false })], [...key, 10, ...value, 10]);
@@ -36,7 +36,7 @@ test("keys and values are printed byte for byte, whatever they are", () => {
   assert.match(text(rangeRendering(response), "table"), /│ k {3}│ "\\xff\\x00\\xc3" │ .* │ ff {4}│/);
 });
 
-test("the number of keys alone is a number, and a table", () => {
+test("--count-only prints the count in the simple, table and JSON formats", () => {
   const rendering = rangeRendering(create(RangeResponseSchema, { header, count: 42n }), { countOnly: true });
   assert.equal(text(rendering, "simple"), "42\n");
   assert.match(text(rendering, "table"), /COUNT[\s\S]*42/);
@@ -46,7 +46,7 @@ test("the number of keys alone is a number, and a table", () => {
   );
 });
 
-test("an event shows what the key was before what it is", () => {
+test("a watch event prints the previous key-value pair before the current pair", () => {
   const response = create(WatchResponseSchema, {
     header,
     events: [{ type: Event_EventType.DELETE, kv: { key, modRevision: 3n }, prevKv: { key, value: Buffer.from("v") } }],
@@ -61,14 +61,14 @@ test("an event shows what the key was before what it is", () => {
   assert.match(text(watchRendering(response), "fields"), /"Type" : DELETE\n"PrevKey" : "k"\n/);
 });
 
-test("a transaction in a transaction is printed in its place", () => {
+test("a nested transaction's response is printed inside the outer response", () => {
   const inner = { case: "responseTxn", value: { succeeded: true } } as const;
   const response = create(TxnResponseSchema, { header, responses: [{ response: inner }] });
   assert.equal(text(txnRendering(response), "simple"), "FAILURE\n\nSUCCESS\n");
   assert.match(text(txnRendering(response), "json"), /"responses":\[{"Response":{"ResponseTxn":{"succeeded":true}}}]/);
 });
 
-test("an added member is told its environment, its own name among the others", () => {
+test("member add prints the new member's environment, with its name in ETCD_INITIAL_CLUSTER", () => {
   const response = create(MemberAddResponseSchema, {
     header: { clusterId: 0xabcn },
     member: { ID: 0x1fn, peerURLs: ["http://c:1", "http://d:1"] },
@@ -89,13 +89,13 @@ ETCD_INITIAL_CLUSTER_STATE="existing"
   );
 });
 
-test("an alarm is printed as etcdctl prints it, its last blank included", () => {
+test("an alarm is printed as in etcdctl, including the trailing space", () => {
   const response = create(AlarmResponseSchema, { alarms: [{ memberID: 5n, alarm: AlarmType.CORRUPT }] });
   assert.equal(text(alarmsRendering(response), "simple"), "memberID:5 alarm:CORRUPT \n");
   assert.equal(text(alarmsRendering(response), "json"), '{"alarms":[{"memberID":5,"alarm":2}]}\n');
 });
 
-test("a status names the leader by comparison, and its errors", () => {
+test("endpoint status shows whether the member is the leader, and lists its errors", () => {
   const status = create(StatusResponseSchema, {
     header: { memberId: 0xan },
     leader: 0xan,
@@ -111,7 +111,7 @@ test("a status names the leader by comparison, and its errors", () => {
   assert.match(text(rendering, "fields"), /"Errors" : \[one two]\n"Endpoint" : "h:1"\n\n$/);
 });
 
-test("of the simple form of health only what is healthy goes to standard output", () => {
+test("endpoint health prints only healthy endpoints to standard output in the simple format", () => {
   const rendering = healthRendering([
     { endpoint: "a:1", tookMs: 1.5, error: undefined },
     { endpoint: "b:1", tookMs: 5000, error: "too late" },
@@ -123,14 +123,14 @@ test("of the simple form of health only what is healthy goes to standard output"
   );
 });
 
-test("JSON escapes what Go escapes, and writes 64 bits in full", () => {
+test("JSON output uses Go's escapes and keeps the precision of 64-bit integers", () => {
   assert.equal(
     writeJson({ "<&>": [18_446_744_073_709_551_615n, "\u2028\b\f", true, null] }),
     '{"\\u003c\\u0026\\u003e":[18446744073709551615,"\\u2028\\u0008\\u000c",true,null]}',
   );
 });
 
-test("a terminal gets keys and values with their controls escaped, and their lines intact", () => {
+test("on a terminal, control characters in keys and values are escaped, except for newlines", () => {
   const response = create(RangeResponseSchema, { kvs: [{ key, value: Buffer.from("é\n\u001b[2J") }] });
   const output = render(rangeRendering(response), { format: "simple", hex: false, isTerminal: true });
   assert.equal(output, "k\né\n\\u001b[2J\n");

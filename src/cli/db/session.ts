@@ -116,7 +116,8 @@ export async function inSession(given: DatabaseFlags, action: (session: Session)
   try {
     if (dataDir !== undefined && !(await hasRunningMember(dataDir)))
       throw new CommandFailure(
-        `cannot reach an embedded member in ${dataDir}; start its program, and run this command as the same user. For keelson serve, use --endpoints`,
+        `cannot reach an embedded member in ${dataDir}; start its application, ` +
+"and run this command as the same user. For keelson serve, use --endpoints",
       );
     await action({
       connection,

@@ -15,15 +15,15 @@ function seriesOf(...origins: readonly string[]): readonly Snapshot[] {
 const positionsOf = (snapshots: readonly Snapshot[] | undefined) => snapshots?.map(({ file }) => Number(file));
 
 for (const [name, origins, expected] of [
-  ["the newest snapshot of a cluster stays", ["1@9", "1@9", "1@5"], [1, 2]],
-  ["the last one of another cluster stays, whatever its revision", ["2@90", "2@80", "1@9", "1@5"], [1, 3]],
-  ["a cluster that began again under its id displaces nothing", ["1@2", "1@1", "1@9", "1@5"], [1, 3]],
-  ["the last one of unknown origin stays", ["1@2", "unknown", "unknown"], [2]],
-  ["a damaged file supersedes nothing", ["damaged", "1@9", "damaged"], [0, 2]],
+  ["retention keeps a cluster's newest snapshot", ["1@9", "1@9", "1@5"], [1, 2]],
+  ["retention keeps another cluster's last snapshot, regardless of its revision", ["2@90", "2@80", "1@9", "1@5"], [1, 3]],
+  ["retention keeps the last snapshot of a cluster that was recreated with the same ID", ["1@2", "1@1", "1@9", "1@5"], [1, 3]],
+  ["retention keeps the last snapshot of an unknown cluster", ["1@2", "unknown", "unknown"], [2]],
+  ["a corrupt snapshot does not supersede an intact snapshot", ["damaged", "1@9", "damaged"], [0, 2]],
 ] as const)
   test(name, () => assert.deepEqual(positionsOf(expendable(seriesOf(...origins))), expected));
 
-test("room is made from the oldest, and only if that is enough", () => {
+test("--make-room deletes the oldest snapshots first, and only if that frees enough space", () => {
   const series = seriesOf("2@3", "2@2", "2@1", "1@9", "1@5");
   const results = [1, 10, 11, 30, 31].map((bytes) => positionsOf(toDeleteForRoom(series, bytes)));
   assert.deepEqual(results, [[4], [4], [4, 2], [4, 2, 1], undefined]);

@@ -55,7 +55,7 @@ function reserve(directory: string, bytes: number): void {
   if (lackingBytes <= 0) return;
   const doomed = toDeleteForRoom(seriesIn(directory).map(inspectSnapshot), lackingBytes);
   const outcome = doomed === undefined ? "even without the older ones" : "so fewer than --keep remain";
-  writeStderr(`warning: ${directory} has no room for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
+  writeStderr(`warning: ${directory} has no space for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
   for (const { file } of doomed ?? []) remove(file);
 }
 

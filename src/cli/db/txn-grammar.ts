@@ -82,7 +82,7 @@ export class TxnReader {
   request(): MessageInitShape<typeof TxnRequestSchema> {
     if (this.#part < 2) {
       throw new ConfigError(
-        "the transaction is cut short: an empty line ends the comparisons, another one what is done if they hold",
+        "the transaction is incomplete: the comparisons and the success requests must each end with an empty line",
       );
     }
     const [compares, success, failure] = this.#parts;
@@ -99,12 +99,12 @@ export function parseComparison(line: string): Comparison {
   const target = COMPARISON.exec(line);
   if (target === null) throw malformed('expected something like value("key") = "text"');
   const key = unquotePrefix(line.slice(target[0].length));
-  if (key === undefined) throw malformed("the key must stand in double quotes, with \\\\ for a backslash");
+  if (key === undefined) throw malformed("the key must be in double quotes, with \\\\ for a backslash");
   const relation = RELATION.exec(key.rest);
-  if (relation === null) throw malformed("after the key: ) and =, !=, < or >");
+  if (relation === null) throw malformed("expected after the key: ) and =, !=, < or >");
   const operand = unquotePrefix(key.rest.slice(relation[0].length));
   if (operand === undefined || operand.rest.trim() !== "")
-    throw malformed("the operand must stand in double quotes, with \\\\ for a backslash, and end the line");
+    throw malformed("the operand must be in double quotes, with \\\\ for a backslash, and end the line");
   return buildComparison(target[1] ?? "", key.bytes, parseRelation(relation[1]), operand.bytes, malformed);
 }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { InvalidArgumentError } from "commander";
 import { duration, formatBytes, formatDuration } from "./units.ts";
 
-test("durations are read as Go reads them", () => {
+test("duration parses Go's duration syntax", () => {
   const cases = { "5s": 5000, "500ms": 500, "1m30s": 90_000, "1.5h": 5_400_000, "250us": 0.25, "0": 0 };
   for (const [text, ms] of Object.entries(cases)) assert.equal(duration(text), ms, text);
   for (const text of ["5", "", "s", "5 s", "-5s", "1x", "5s1"]) {
@@ -25,7 +25,7 @@ test("durations are printed as Go prints them", () => {
   for (const [ms, text] of cases) assert.equal(formatDuration(ms), text);
 });
 
-test("sizes are printed with powers of 1000, and one digit after the point below 10", () => {
+test("formatBytes uses powers of 1000, with one decimal place below 10", () => {
   const cases: readonly (readonly [number, string])[] = [
     [0, "0 B"],
     [9, "9 B"],

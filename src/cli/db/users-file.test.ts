@@ -19,7 +19,7 @@ function prefixOf(written: string): string {
   return Buffer.from(roles.get("app")?.[0]?.key ?? []).toString();
 }
 
-test("names and prefixes keep their text", () => {
+test("a users file reads names and prefixes as strings, without YAML type conversion", () => {
   for (const name of ["007", "1.10", "1e3", "0x1F", "True", "no", ".inf", "2024-01-02", "__proto__", "constructor"]) {
     const { users, roles } = read(`${USERS}  ${name}: { roles: [${name}] }\nroles:\n  ${name}:\n`);
     assert.deepEqual([users.get(name)?.roles, [...roles.keys()], prefixOf(name)], [[name], [name], name]);
@@ -27,7 +27,7 @@ test("names and prefixes keep their text", () => {
   assert.deepEqual(["!!str 007", "'!urgent/'", '""'].map(prefixOf), ["007", "!urgent/", "\0"]);
 });
 
-test("a prefix that YAML would lose is refused with its line", () => {
+test("a users file rejects a prefix that YAML does not parse as plain text, with its line number", () => {
   const lost = [
     "",
     "~",
@@ -49,7 +49,7 @@ test("a prefix that YAML would lose is refused with its line", () => {
   for (const written of lost) assert.throws(() => prefixOf(written), /users\.yaml, line 6: /, written);
 });
 
-test("aliases, merge keys, empty sections and a final --- are accepted", () => {
+test("a users file accepts aliases, merge keys, empty sections and a final ---", () => {
   const many = Array.from({ length: 150 }, (_, at) => `  u${at}: { roles: *roles }\n`).join("");
   const merging = "  ann: { <<: [*none, *root] }\n  bob:\n    roles:\n    <<: *root\n";
   const { users } = read(`---\ndefaults: &none { roles: [] }\n${USERS}${many}${merging}roles:\n---\n`);
@@ -57,7 +57,7 @@ test("aliases, merge keys, empty sections and a final --- are accepted", () => {
   for (const user of ["ann", "bob"]) assert.deepEqual(users.get(user), { password: "secret", roles: [] });
 });
 
-test("other mistakes name their line", () => {
+test("errors in a users file include the line number", () => {
   const doubling = Array.from({ length: 40 }, (_, at) => `&a${at + 1} [*a${at}, *a${at}]`);
   for (const [line, message] of [
     ["  root: {}", '"root" is repeated'],

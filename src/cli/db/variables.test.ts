@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { withDatabaseFlags } from "./session.ts";
 import { misspeltVariables } from "./variables.ts";
 
-test("a misspelt variable, or one of etcdctl 2, gets a warning with the name that is read", () => {
+test("a misspelled or etcdctl v2 environment variable causes a warning with the correct name", () => {
   const meant = { ETCDCTL_ENDPOINT: "ENDPOINTS", ETCDCTL_CA_FILE: "CACERT", KEELSON_USER: "USER" };
   for (const [name, known] of Object.entries(meant)) {
     const warning = `ignoring the environment variable ${name}; did you mean ETCDCTL_${known}?`;
@@ -13,7 +13,7 @@ test("a misspelt variable, or one of etcdctl 2, gets a warning with the name tha
   }
 });
 
-test("the variables that commands read, and unrelated ones, get none", () => {
+test("supported and unrelated environment variables cause no warning", () => {
   const read: Record<string, string> = { ETCDCTL_API: "3", KEELSON_SEED: "1", HOME: "/" };
   const note = (_: object, name: string): undefined => void Object.assign(read, { [name]: "x" });
   withDatabaseFlags(new Command(), new Proxy({}, { get: note }));

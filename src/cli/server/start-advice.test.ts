@@ -17,7 +17,7 @@ function addressesOf({ listenPeerUrls, listenClientUrls, advertiseClientUrls }: 
 
 const adviceAfterRestore = (flags: readonly string[]): string => restoreAdvice(loadConfig(flags, {}).config, flags);
 
-test("an added member is told to listen where its peers and its clients look for it", () => {
+test("the start command for an added member listens on its advertised peer and client URLs", () => {
   for (const [peers, ...addresses] of [
     [
       "http://10.0.0.4:2380",
@@ -40,12 +40,12 @@ test("an added member is told to listen where its peers and its clients look for
   }
 });
 
-test("an added member with https URLs is reminded of the TLS flags", () => {
+test("the start instructions for an added member with https URLs mention the TLS flags", () => {
   const member = { name: "d", peerUrls: ["https://10.0.0.4:2380"], initialCluster: "d=https://10.0.0.4:2380" };
   assert.match(joinAdvice(member), /add the TLS flags/);
 });
 
-test("a restored member keeps the flags it was given, and gets only the addresses that are missing", () => {
+test("the start command for a restored member keeps the given flags and adds only missing addresses", () => {
   const flags = ["--data-dir", "my data", "--initial-advertise-peer-urls", "http://10.0.0.1:2380"];
   const config = configFrom(adviceAfterRestore([...flags, "--listen-client-urls", "http://10.0.0.1:4001"]));
   assert.equal(config.dataDir, "my data");

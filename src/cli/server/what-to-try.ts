@@ -24,7 +24,7 @@ Try in another terminal. With all three endpoints, commands work while any one m
 ${hasTls ? certificateVariables(plan) : ""}  ${keelson} put greeting hello
   ${keelson} get greeting
   ${keelson} endpoint status -w table
-  kill -9 ${pids[victim] ?? "PID"}     # ${members[victim]?.name} restarts; reads and writes go on
+  kill -9 ${pids[victim] ?? "PID"}     # ${members[victim]?.name} restarts; reads and writes continue
 
 etcdctl and other etcd clients work with these endpoints, too.
 Ctrl-C stops all members. The next start continues with their data.`;

@@ -35,7 +35,7 @@ function ask(url: URL | string, options: { method?: string; headers?: Record<str
   });
 }
 
-test("the page is served on loopback, and allows no script but its own", async () => {
+test("the site server listens on loopback, and its CSP allows only its own scripts", async () => {
   assert.match(site.url, /^http:\/\/127\.0\.0\.1:\d+\/trace\.html\?.*#event=5$/);
   const { status, policy, text } = await ask(site.url);
   assert.equal(status, 200);
@@ -43,25 +43,25 @@ test("the page is served on loopback, and allows no script but its own", async (
   assert.match(text, /<script defer src="trace.js">/);
 });
 
-test("the address names the files, which are read again for each request", async () => {
+test("the site server names the trace file in the URL, and rereads the file for each request", async () => {
   const place = new URL(site.url).searchParams.get("file") ?? "";
   assert.equal((await ask(new URL(encodeURI(place), site.url))).text, "first\n");
   writeFileSync(file, "first\nsecond\n");
   assert.equal((await ask(new URL(encodeURI(place), site.url))).text, "first\nsecond\n");
 });
 
-test("a request that names another host is refused", async () => {
+test("the site server rejects a request with a foreign Host header", async () => {
   assert.equal((await ask(site.url, { headers: { host: "keelson.example:80" } })).status, 403);
 });
 
-test("other methods and other paths are refused", async () => {
+test("the site server rejects unsupported methods and unknown paths", async () => {
   assert.equal((await ask(site.url, { method: "POST" })).status, 405);
   for (const name of ["package.json", "..%2fpackage.json", "files/1/x", "%"]) {
     assert.ok([400, 404].includes((await ask(new URL(`/${name}`, site.url))).status ?? 0), name);
   }
 });
 
-test("the address of many files stays short, and a course trace is named by its directory", async () => {
+test("the site URL stays short with many files, and a course trace is named after its directory", async () => {
   const files = Array.from({ length: 1000 }, (_, seed) => path.join(directory, `crash-1-${seed}`, "trace.jsonl"));
   const many = await serveSite({ page: "trace.html", files });
   try {

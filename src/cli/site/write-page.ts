@@ -25,7 +25,7 @@ export async function writePage({ name, kind, content, file, flag }: PageToWrite
   const isPacked = content[0] === 0x1f && content[1] === 0x8b;
   const gzipped = isPacked ? content : gzipSync(content);
   if (gzipped.length > GZIPPED_BYTES_MAX)
-    throw new ConfigError(`${name}: larger than ${GZIPPED_BYTES_MAX} bytes when gzipped, which is the limit of a page`);
+    throw new ConfigError(`${name}: larger than ${GZIPPED_BYTES_MAX} bytes when gzipped, the limit for an HTML file`);
   const packed = Buffer.from(gzipped).toString("base64");
   const script = (await requireBuilt("trace.js")).body.toString();
   const page = Buffer.from(savedPage({ name, kind, content: packed, script }));

@@ -106,7 +106,7 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
   const surplus = surplusMembers(await listMembers(session), hosts);
   if (surplus.length === 0) writeStderr("No member to remove\n");
   const running = await answeringMembers(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } }, status);
-  if (running.length > 0) throw new NotYet(`cannot remove members that still run; stop ${formatNames(running)}`);
+  if (running.length > 0) throw new NotYet(`cannot remove members that are still running; stop ${formatNames(running)}`);
   for (const { ID } of surplus)
     print(memberRemovedRendering(ID, await connection.unary(Cluster.method.memberRemove, { ID }, write)));
 }
@@ -114,7 +114,7 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
 async function check(session: Session, hosts: Hosts, { restarts }: { readonly restarts: boolean }): Promise<void> {
   const members = await listMembers(session).catch((error: unknown) => {
     if (!isTransient(error)) throw error;
-    warnUnchecked(`no quorum answers: ${error.message}`);
+    warnUnchecked(`no quorum is reachable: ${error.message}`);
   });
   if (members === undefined) return;
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -133,7 +133,7 @@ async function check(session: Session, hosts: Hosts, { restarts }: { readonly re
   if (others.length >= quorum)
     throw failure(`start ${formatNames(others.filter((one) => !running.includes(one)))} first`);
   if (remaining.length < quorum) throw failure(`keep at least ${quorum} in this step`);
-  throw failure(surplus.length > 0 ? "remove and restart in two steps" : "wait until the learners vote");
+  throw failure(surplus.length > 0 ? "remove and restart in two steps" : "wait until the learners are promoted");
 }
 
 function warnUnchecked(reason: string): void {

@@ -37,7 +37,7 @@ async function missingLeader(
   if (leaders.length === 0 && first !== undefined && "error" in first) return first.error;
   const problem = `no leader endpoint given at [${flags.endpoints.join(" ")}]`;
   const id = leaders.find((leader) => leader !== 0n);
-  if (id === undefined) return new CommandFailure(`${problem}; these members know no leader: retry after the election`);
+  if (id === undefined) return new CommandFailure(`${problem}; these members have no leader: retry after the election`);
   const { members } = await connection.unary(Cluster.method.memberList, {}, read);
   const [url = "URL"] = members.find((member) => member.ID === id)?.clientURLs ?? [];
   return new CommandFailure(`${problem}; the leader is ${id.toString(16)}: retry with --endpoints ${url}`);

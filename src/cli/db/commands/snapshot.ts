@@ -283,7 +283,8 @@ function chooseSnapshot(path: string): string {
   if (newest === undefined) {
     if (holdsMember(path)) return path;
     throw new ConfigError(
-      `cannot restore ${path}: the directory has no file of snapshot save --keep, and no etcd member; name a file`,
+      `cannot restore ${path}: the directory contains no snapshots from snapshot save --keep ` +
+"and no etcd member; name a file",
     );
   }
   writeStdout(`Restoring ${newest}\n`);

@@ -95,7 +95,7 @@ test("only records with Consul's flags field are decoded from base64", () => {
   );
 });
 
-test("an encoding error has a line", () => {
+test("a text encoding error reports its line number", () => {
   const utf16 = (): Buffer => Buffer.from("a\u010a\u0a05\n\n\udc00\nb\n", "utf16le");
   for (const bytes of [Buffer.from("a\n\ncaf\xe9\nb\n", "latin1"), utf16(), utf16().swap16()])
     assert.throws(() => decodeTextFile(bytes), { line: 3 });

@@ -49,13 +49,13 @@ const hard = file(
     .join("\n"),
 );
 
-test("a linearizable history: status 0 and one line", () => {
+test("check prints one line and exits with 0 for a linearizable history", () => {
   const { status, stdout, stderr } = check([right]);
   assert.deepEqual([status, stderr], [0, ""]);
   assert.match(stdout, /^.*right\.log: linearizable \(2 operations, model register, 1 part, \d+ steps\)\n$/);
 });
 
-test("a violation: status 1, the operation that cannot be placed and where it is", () => {
+test("check exits with 1 on a violation, and prints the offending operation and its line numbers", () => {
   const { status, stdout } = check([wrong]);
   assert.equal(status, 1);
   assert.match(stdout, /not linearizable: read\(\) -> 2 by 1 \(2 \.\. 3\) cannot be placed/);
@@ -73,14 +73,14 @@ test("a history may be gzipped, in PowerShell's UTF-16, or come from standard in
   assert.equal(check(["-"], WRONG).status, 1);
 });
 
-test("a missing file is not called malformed, nor free of violations", () => {
+test("check reports a missing file as not checked", () => {
   const { status, stdout, stderr } = check([join(FOLDER, "missing.edn"), "--html", join(FOLDER, "missing.html")]);
   assert.equal(status, 2);
   assert.match(stdout, /missing\.edn: not checked\n$/);
   assert.match(stderr, /missing\.edn: no such file\nkeelson: no violation to show, .* is not written\n$/);
 });
 
-test("malformed input: status 2, the file, the line and the reason, no stack trace", () => {
+test("check exits with 2 on malformed input, and prints the file, line and reason without a stack trace", () => {
   const { status, stderr } = check([malformed]);
   assert.equal(status, 2);
   assert.match(stderr, /^keelson: .*malformed\.log:5: process 0 ends read without having begun it\n$/);
@@ -96,7 +96,7 @@ test("malformed input: status 2, the file, the line and the reason, no stack tra
   assert.match(check([join(FOLDER, "none.log")]).stderr, /^keelson: .*none\.log: no such file\n$/);
 });
 
-test("a limit that is reached is unknown: status 3", () => {
+test("check reports unknown and exits with 3 when a step or time limit is reached", () => {
   for (const limit of [
     ["--step-limit", "1000"],
     ["--time-limit", "0.001"],
@@ -107,14 +107,14 @@ test("a limit that is reached is unknown: status 3", () => {
   }
 });
 
-test("of several files the worst decides: 2, 1, 3, 0", () => {
+test("check exits with the most severe status of several files, in the order 2, 1, 3, 0", () => {
   const limit = ["--step-limit", "1000"];
   assert.equal(check([right, hard, ...limit]).status, 3);
   assert.equal(check([hard, wrong, right, ...limit]).status, 1);
   assert.equal(check([wrong, malformed, hard, ...limit]).status, 2);
 });
 
-test("--html writes one page that needs nothing else", () => {
+test("check --html writes a self-contained page", () => {
   const page = join(FOLDER, "page.html");
   const evil = file("evil.jsonl", '{"process":"<b>","f":"get","key":"</script><i>","call":0,"return":1,"output":"&"}');
   assert.equal(check([right, evil, "--html", page]).status, 1);
@@ -129,7 +129,7 @@ test("--html writes one page that needs nothing else", () => {
   assert.ok(!existsSync(none));
 });
 
-test("--order prints an order for what is linearizable, as text and as JSON", () => {
+test("check --order prints a valid linearization as text and as JSON", () => {
   const { status, stdout } = check([right, "--order"]);
   assert.equal(status, 0);
   const order = [
@@ -158,7 +158,7 @@ test("--json prints one object for each file", () => {
   assert.deepEqual([third?.["verdict"], third?.["line"]], ["malformed", 5]);
 });
 
-test("mistakes in flags: status 2 and one line", () => {
+test("check prints one line and exits with 2 for invalid flags", () => {
   for (const words of [
     [],
     [right, "--model", "stack"],
@@ -172,7 +172,7 @@ test("mistakes in flags: status 2 and one line", () => {
   }
 });
 
-test("ignored input is a warning on standard error and in the JSON; a misspelt return is refused", () => {
+test("check warns about unknown fields on stderr and in JSON, and rejects a misnamed return field", () => {
   const write = '{"process":"a","f":"write","value":1,"call":0,"return":1,"node":"n1"}\n';
   const { status, stdout, stderr } = check(["--json", "-"], write + write);
   assert.deepEqual([status, stderr], [0, 'keelson: -:1: warning: ignoring the unknown field "node"\n']);
@@ -184,7 +184,7 @@ test("ignored input is a warning on standard error and in the JSON; a misspelt r
   });
 });
 
-test("the example history is linearizable, and is not after the change that it suggests", () => {
+test("the example history is linearizable, and the edit that it suggests causes a violation", () => {
   const example = fileURLToPath(new URL("../../../../examples/history.edn", import.meta.url));
   const { status, stderr } = check([example]);
   assert.deepEqual([status, stderr], [0, ""]);

@@ -75,14 +75,14 @@ function producingCommand(parts: readonly ReportFile[]): "simulate" | "course" {
   const [campaign] = campaigns;
   const [course] = courses;
   if (campaign !== undefined && course !== undefined)
-    throw unmergeable(`mixed commands: ${campaign.file} is of keelson simulate, but ${course.file} of keelson course`);
+    throw unmergeable(`mixed commands: ${campaign.file} is from keelson simulate, but ${course.file} is from keelson course`);
   return course === undefined ? "simulate" : "course";
 }
 
 function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], json }: MergeFlags): void {
   const other = requests.find(({ format }) => format !== "json");
   if (other !== undefined)
-    throw new ConfigError(`--report ${other.format} is for keelson course; these reports are of keelson simulate`);
+    throw new ConfigError(`--report ${other.format} is for keelson course; these reports are from keelson simulate`);
   const merged = mergeReports(parts.map(asCampaignReport));
   const report = { ...merged, command: `keelson ${shellWords(process.argv.slice(2))}` };
   for (const { file } of requests) requireWritable("--report", file);

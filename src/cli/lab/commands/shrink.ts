@@ -97,7 +97,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   if (how === "interrupted") process.exitCode = 130;
 }
 
-type Ending = "nothing more can go" | "time is up" | "interrupted";
+type Ending = "fully minimized" | "time limit reached" | "interrupted";
 
 /** Yields to the event loop between replays, for signals and the progress line. */
 async function shrinkUntil(
@@ -117,11 +117,11 @@ async function shrinkUntil(
   try {
     for (const steps = shrinking(start, { same }); ; ) {
       const { done, value } = steps.next();
-      if (done === true) return { last: value, how: "nothing more can go" };
+      if (done === true) return { last: value, how: "fully minimized" };
       latest = value;
       await nextTurn();
       if (interrupted.yet) return { last: value, how: "interrupted" };
-      if (performance.now() >= until) return { last: value, how: "time is up" };
+      if (performance.now() >= until) return { last: value, how: "time limit reached" };
     }
   } finally {
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);

@@ -142,27 +142,27 @@ Documentation: ${manualPage("lab/simulator")}`;
 
 function validateFlags(flags: SimulateFlags): void {
   const { system, exhaustive, seed, seeds, minutes: limit, trace, config, replicas, report, resume } = flags;
-  if (seed !== undefined && seeds !== undefined) throw new ConfigError("--seed and --seeds exclude each other");
-  if (seed !== undefined && limit !== undefined) throw new ConfigError("--seed and --minutes exclude each other");
+  if (seed !== undefined && seeds !== undefined) throw new ConfigError("--seed and --seeds are mutually exclusive");
+  if (seed !== undefined && limit !== undefined) throw new ConfigError("--seed and --minutes are mutually exclusive");
   if (seed !== undefined && report !== undefined)
-    throw new ConfigError("--report is for --seeds; one --seed has --json");
+    throw new ConfigError("--report is for --seeds; with a single --seed, use --json");
   if (trace !== undefined && seed === undefined) throw new ConfigError("--trace needs --seed: it traces one run");
   if (flags.view === true && seed === undefined) throw new ConfigError("--view needs --seed: it shows one run");
   if (system !== "core" && config !== undefined)
-    throw new ConfigError(`--config and --system ${system} exclude each other`);
+    throw new ConfigError(`--config and --system ${system} are mutually exclusive`);
   const others = { seed, seeds, trace, config, replicas, report };
   const other = Object.entries(others).find(([, value]) => value !== undefined)?.[0];
   if (exhaustive !== undefined && (other !== undefined || system !== "core"))
-    throw new ConfigError(`--exhaustive and --${other ?? `system ${system}`} exclude each other`);
+    throw new ConfigError(`--exhaustive and --${other ?? `system ${system}`} are mutually exclusive`);
   if (config !== undefined && replicas !== undefined) {
-    throw new ConfigError("--replicas is for clusters; a config says its own number of replicas");
+    throw new ConfigError("--replicas cannot be used with --config, which sets the number of replicas");
   }
-  if (resume === true && report === undefined) throw new ConfigError("--resume needs --report: the file to go on from");
+  if (resume === true && report === undefined) throw new ConfigError("--resume needs --report: the file to resume from");
 }
 
 function requireShardable(flags: SimulateFlags): void {
   if (shardOf(flags) === undefined) return;
-  const refusal = (flag: string, why: string) => new ConfigError(`--shard and ${flag} exclude each other: ${why}`);
+  const refusal = (flag: string, why: string) => new ConfigError(`--shard and ${flag} are mutually exclusive: ${why}`);
   if (flags.seed !== undefined) throw refusal("--seed", "shards divide a range; give --seeds");
   if (flags.exhaustive !== undefined) throw refusal("--exhaustive", "the search has no seeds to divide");
   if (flags.minutes !== undefined) throw refusal("--minutes", "a shard must run all its seeds to be merged");
@@ -271,7 +271,7 @@ function chooseSeeds({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   if (seeds !== undefined) return seeds;
   if (limit === undefined) return DEFAULT_SEEDS;
   const from = randomInt(1_000_000_000);
-  writeStderr(`keelson: seeds from ${from} on\n`);
+  writeStderr(`keelson: starting at seed ${from}\n`);
   return { from, to: SEED_MAX };
 }
 

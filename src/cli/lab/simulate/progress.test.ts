@@ -27,7 +27,7 @@ function written(progress: CampaignProgress, { ms, columns }: { ms: number; colu
   return text;
 }
 
-test("a terminal shows a bar that fits it, and is clean in the end", () => {
+test("the progress bar fits the terminal width and is cleared at the end", () => {
   const wide = written(HALF_WAY, { ms: 200, columns: 120 });
   assert.equal(
     wide,
@@ -39,7 +39,7 @@ test("a terminal shows a bar that fits it, and is clean in the end", () => {
   }
 });
 
-test("elsewhere it writes a plain line now and then", () => {
+test("without a terminal, progress is printed periodically as plain lines", () => {
   const untilTime = { ...HALF_WAY, total: undefined, limitMs: 400_000 };
   assert.equal(
     written(untilTime, { ms: 20_000 }),
@@ -47,7 +47,7 @@ test("elsewhere it writes a plain line now and then", () => {
   );
 });
 
-test("durations read as clocks do", () => {
+test("formatElapsed formats durations as m:ss or h:mm:ss", () => {
   assert.deepEqual([0, 59_400, 60_000, 3_599_999, 3_725_000].map(formatElapsed), [
     "0:00",
     "0:59",

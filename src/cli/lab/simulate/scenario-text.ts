@@ -112,10 +112,10 @@ function untimedText(decision: Exclude<Decision, { at: number } | { type: "messa
     case "sync-error":
       return `${decision.node}: sync ${decision.n} fails, and the process is down for ${decision.downMs} ms`;
     case "misread":
-      return `${decision.node}: start ${decision.n} reads a wrong bit, and is tried again after ${decision.downMs} ms`;
+      return `${decision.node}: startup ${decision.n} reads a flipped bit, and is retried after ${decision.downMs} ms`;
     case "die":
-      return `${decision.node}: dies ${decision.boundary} for the ${decision.n}. time, and is down for ${decision.downMs} ms`;
+      return `${decision.node}: dies ${decision.boundary} (occurrence ${decision.n}), down for ${decision.downMs} ms`;
     case "outsiders":
-      return `when it heals, outside stay ${decision.nodes.map(({ node, state }) => `${node} (${state})`).join(", ")}`;
+      return `still faulty after healing: ${decision.nodes.map(({ node, state }) => `${node} (${state})`).join(", ")}`;
   }
 }

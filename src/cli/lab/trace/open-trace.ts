@@ -134,7 +134,7 @@ class TraceParser {
       JSON.parse(line);
     } catch {
       if (this.#reader.run !== undefined) {
-        this.#warn(`${this.#file}: ends in the middle of a line; read up to there`);
+        this.#warn(`${this.#file}: ends in the middle of a line; ignoring the incomplete line`);
         return [];
       }
     }

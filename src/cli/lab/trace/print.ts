@@ -141,7 +141,7 @@ class TracePrinter {
     const { name, seed, producer } = run;
     const heading = [
       `# ${name}, seed ${seed}, by ${producer}`,
-      ...(run.replay === undefined ? [] : [`# again: ${run.replay}`]),
+      ...(run.replay === undefined ? [] : [`# replay: ${run.replay}`]),
     ];
     this.#lines.push(...heading.map(printable), this.#layout?.heading() ?? "");
   }

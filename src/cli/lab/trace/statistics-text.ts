@@ -11,14 +11,16 @@ export function formatStatistics(statistics: TraceStatistics): string {
   const title = run === undefined ? [] : [`${run.name}, seed ${run.seed}, by ${run.producer ?? "?"}`];
   return [
     ...title,
-    `${events} events in ${seconds(durationMs)} s, ${eventsPerSecond} a second`,
-    `${sent} messages (${heartbeats} heartbeats and answers to them), ${delivered} delivered, ${dropped} dropped, ${bytes} bytes`,
+    `${events} events in ${seconds(durationMs)} s, ${eventsPerSecond} per second`,
+    `${sent} messages (${heartbeats} heartbeats and their responses), ` +
+`${delivered} delivered, ${dropped} dropped, ${bytes} bytes`,
     ...section("events", ["type", "count"], numbers(statistics.types)),
     ...section("messages", ["type", "sent", "delivered", "dropped"], counts(statistics.messageTypes)),
     ...section("links", ["from/to", "sent", "delivered", "dropped"], linkRows(statistics)),
     ...section("drops", ["reason", "count"], numbers(statistics.drops)),
     "",
-    `elections: ${statistics.elections}, pre-votes: ${statistics.preElections}, highest term: ${statistics.highestTerm ?? "not told"}`,
+    `elections: ${statistics.elections}, pre-votes: ${statistics.preElections}, ` +
+`highest term: ${statistics.highestTerm ?? "not recorded"}`,
     ...leaders(statistics),
     ...operations(statistics),
     ...section(

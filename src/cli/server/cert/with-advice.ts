@@ -33,7 +33,8 @@ export function saveCredentials(credentials: CertifiedKey, files: CredentialFile
     if (!(error instanceof CertificateError)) throw error;
     const renewal = `\`${programName()} cert renew ${shellWords([files.certFile])}\``;
     throw new ConfigError(
-      `${error.message}; to keep the key, renew it with ${renewal}; for a new key, as after a revocation, move both files away`,
+      `${error.message}; to keep the key, renew it with ${renewal}; ` +
+"for a new key, for example after a revocation, move both files elsewhere",
     );
   }
 }

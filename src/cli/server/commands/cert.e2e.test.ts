@@ -37,13 +37,13 @@ function ok(...words: readonly string[]): string {
 const certificate = (name: string): X509Certificate =>
   new X509Certificate(readFileSync(path.join(directory, "certs", `${name}.crt`)));
 
-test("without an authority, one line says how to create it", () => {
+test("cert member explains how to create a missing CA", () => {
   const { status, stderr } = cert("member", "m1");
   assert.equal(status, 2);
   assert.match(stderr, /^keelson: certs\/ca\.crt: no such file; create an authority with `\S*keelson cert ca`.*\n$/);
 });
 
-test("three commands create an authority, a member and a client, and print the flags that use them", () => {
+test("cert ca, cert member and cert client create certificates and print the flags that use them", () => {
   ok("ca", "--name", "Example CA");
   const member = ok("member", "m1", "--host", "https://10.0.0.1:2379,db-1", "--host", "[fd00::1]");
   assert.match(member, /--cert-file certs\/m1\.crt --key-file certs\/m1\.key/);
@@ -54,7 +54,7 @@ test("three commands create an authority, a member and a client, and print the f
   for (const host of ["db-1", "m1", "localhost"]) assert.ok(certificate("m1").checkHost(host), host);
 });
 
-test("show prints names, purpose, hosts and expiry", () => {
+test("cert show prints the name, purpose, hosts and expiry date", () => {
   const { status, stdout } = cert("show", "certs/m1.crt", "certs/alice.crt");
   assert.equal(status, 0);
   const shown = stdout.replaceAll(/\d{4}-\d\d-\d\d/g, "DATE").replaceAll(/[0-9A-F]{30,32}$/gm, "SERIAL");
@@ -77,7 +77,7 @@ certs/alice.crt
   );
 });
 
-test("renew extends certificates, and the authority itself", () => {
+test("cert renew renews both leaf certificates and the CA certificate", () => {
   const before = certificate("alice");
   assert.match(
     ok("renew", "certs/ca.crt", "certs/alice.crt", "--days", "300"),
@@ -106,7 +106,7 @@ test("the manual configures a member with the flags that `cert member` prints", 
   }
 });
 
-test("revoke extends the list of its authority, which OpenSSL accepts", () => {
+test("cert revoke adds to the CA's revocation list, and OpenSSL accepts the list", () => {
   const openssl = (...words: readonly string[]): string => {
     const { stdout, stderr } = spawnSync("openssl", words, { cwd: directory, encoding: "utf8" });
     return stdout + stderr;
@@ -137,7 +137,7 @@ test("revoke extends the list of its authority, which OpenSSL accepts", () => {
   rmSync(path.join(directory, "certs", "revoked.crl"));
 });
 
-test("show reads every certificate of a bundle, however it was saved, and escapes the names", () => {
+test("cert show reads every certificate of a PEM bundle in any style, and escapes names", () => {
   const bundle = [issueCa("first"), issueLeaf("a\n\u001b[2J", { hosts: ["b\r"] }, undefined)].map(({ cert }) => cert);
   for (const [at, { join }] of PEM_STYLES.entries()) writeFileSync(path.join(directory, `${at}.pem`), join(bundle));
   const values = ok("show", ...PEM_STYLES.map((_, at) => `${at}.pem`)).match(/(?<=^ {2}(name|hosts) +)\S.*/gm);
@@ -147,7 +147,7 @@ test("show reads every certificate of a bundle, however it was saved, and escape
   );
 });
 
-test("an intermediate CA renews a certificate with its chain, and revokes one with its own serial number", () => {
+test("an intermediate CA keeps the chain on renewal, and can revoke a leaf that shares its serial number", () => {
   const issuing = issueCa("issuing", { serial: 0x1000n }, issueCa("root"));
   const [gone, kept] = [
     issueLeaf("gone", { serial: 0x1000n }, issuing),
@@ -175,7 +175,7 @@ for (const [words, message] of [
     /^keelson: certs\/ca\.key exists already; to keep the key, renew it with `\S+ cert renew certs\/ca\.crt`; for a new key, .* move both/,
   ],
   [["client", "m1"], /^keelson: certs\/m1\.key exists already/],
-  [["member", "m2", "--host", "0.0.0.0"], /No one connects to 0\.0\.0\.0/],
+  [["member", "m2", "--host", "0.0.0.0"], /0\.0\.0\.0 is a wildcard address/],
   [["member", "m2", "--host", "a b"], /Allowed: host names, IP addresses or URLs/],
   [["client", "x".repeat(65)], /has 65 characters; allowed: 1 to 64/],
   [["show", "certs/m1.key"], /^keelson: certs\/m1\.key: it has no certificate in PEM format/],
@@ -184,7 +184,7 @@ for (const [words, message] of [
   [["revoke", "--serial", "alice"], /Allowed: hexadecimal numbers, separated by commas/],
   [["renew", "certs/m9.crt"], /^keelson: certs\/m9\.crt: no such file/],
 ] as const) {
-  test(`refused in one line: keelson cert ${words.join(" ").slice(0, 40)}`, () => {
+  test(`fails with a one-line error: keelson cert ${words.join(" ").slice(0, 40)}`, () => {
     const { status, stdout, stderr } = cert(...words);
     assert.deepEqual({ status, stdout, lines: stderr.split("\n").length }, { status: 2, stdout: "", lines: 2 });
     assert.match(stderr, message);

@@ -67,7 +67,7 @@ function authorityCommand(): Command {
       const { certFile, keyFile } = authorityFiles(dir);
       saveCredentials(authority, { certFile, keyFile });
       print(`${certFile}: ${describeValidity(authority.cert)}. All members and clients need this file.`);
-      print(`${keyFile}: creates certificates that the cluster accepts. Keep it secret, and off the members.`);
+      print(`${keyFile}: signs certificates that the cluster accepts. Keep it secret, and off the members.`);
     });
 }
 
@@ -97,7 +97,7 @@ function memberCommand(): Command {
       print(`  ${shellWords(["--trusted-ca-file", caFile, "--client-cert-auth"])} \\`);
       print(`  ${shellWords(["--peer-cert-file", certFile, "--peer-key-file", keyFile])} \\`);
       print(`  ${shellWords(["--peer-trusted-ca-file", caFile, "--peer-cert-allowed-cn", `${name},OTHER_MEMBERS`])}`);
-      print("OTHER_MEMBERS: the names of the others, separated by commas. No one else can join the cluster.");
+      print("OTHER_MEMBERS: the other members' names, separated by commas. Only these can join the cluster.");
     });
 }
 

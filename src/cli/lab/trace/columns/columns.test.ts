@@ -42,7 +42,7 @@ function deliver(at: number, id: number, from: string, to: string, message = "ap
   return { type: "deliver", at, id, from, to, message };
 }
 
-test("each replica has its column; what concerns the whole run goes across", () => {
+test("the column view has one column per replica, and run-wide events span all columns", () => {
   const entries = [
     line(10.4, "0000", "up"),
     line(10.4, "0001", "up too"),
@@ -60,7 +60,7 @@ test("each replica has its column; what concerns the whole run goes across", () 
   ]);
 });
 
-test("long texts are cut at spaces, words longer than a column anywhere, very long texts at six lines", () => {
+test("the column view wraps at spaces, splits overlong words, and truncates cells at six lines", () => {
   const text = `became leader of term 12 ${"x".repeat(20)} ${"word ".repeat(40)}`;
   assert.deepEqual(draw([entryOfLine(line(1, "0001", text))], { width: 57 }), [
     "  seconds │ 0000          │ 0001          │ 0002",
@@ -73,7 +73,7 @@ test("long texts are cut at spaces, words longer than a column anywhere, very lo
   ]);
 });
 
-test("a long name is cut between its words", () => {
+test("the column view wraps a long camel-case name at a word boundary", () => {
   const trace = [
     send(1, 1, "0000", "0001", "AppendEntriesResponse"),
     deliver(1, 1, "0000", "0001", "AppendEntriesResponse"),
@@ -85,7 +85,7 @@ test("a long name is cut between its words", () => {
 });
 
 for (const width of [80, 120, 200]) {
-  test(`no line is longer than ${width} columns when that is the width`, () => {
+  test(`the column view fits a width of ${width} characters`, () => {
     const replicas = ["0000", "0001", "0002", "0003", "0004"];
     const entries = replicas.map((replica) => entryOfLine(line(1, replica, "abc def ".repeat(100))));
     const lengths = draw(entries, { width, replicas }).map((text) => text.length);
@@ -94,7 +94,7 @@ for (const width of [80, 120, 200]) {
   });
 }
 
-test("a broadcast stands in one row: the sender's receivers, and beside it who got it and who did not", () => {
+test("the column view shows a broadcast in one row, with the delivery or loss at each receiver", () => {
   const trace: TraceEvent[] = [
     send(1, 1, "0000", "0001"),
     deliver(1.1, 1, "0000", "0001"),
@@ -109,7 +109,7 @@ test("a broadcast stands in one row: the sender's receivers, and beside it who g
   ]);
 });
 
-test("a message that took long has a row of its own where it arrived, and a duplicate one more", () => {
+test("the column view shows delayed and duplicate deliveries in separate rows", () => {
   const trace: TraceEvent[] = [
     send(1, 1, "0000", "0001"),
     deliver(9, 1, "0000", "0001"),
@@ -125,7 +125,7 @@ test("a message that took long has a row of its own where it arrived, and a dupl
   ]);
 });
 
-test("requests of clients show who asked, answers whom they go to, and both the beginning of the MID", () => {
+test("the column view shows the client ID and MID prefix of requests and responses", () => {
   const trace: TraceEvent[] = [
     { ...send(1, 1, "0015", "0001", "put"), body: { MID: "ABCDEFGHIJKLMNOP" } },
     deliver(1, 1, "0015", "0001", "put"),
@@ -139,7 +139,7 @@ test("requests of clients show who asked, answers whom they go to, and both the 
   ]);
 });
 
-test("messages between replicas show their term, and what they refuse", () => {
+test("the column view shows the term of peer messages, and marks rejections", () => {
   const trace: TraceEvent[] = [
     { ...send(1, 1, "0000", "0001", "vote"), body: { term: 5, lastLogTerm: 2 } },
     deliver(1, 1, "0000", "0001", "vote"),
@@ -152,7 +152,7 @@ test("messages between replicas show their term, and what they refuse", () => {
   ]);
 });
 
-test("filters keep replicas, types and times; banners pass the filter by replica", () => {
+test("the column view filters by replica, type and time, and the replica filter keeps banners", () => {
   const entries = [
     line(1000, "0000", "a"),
     line(2000, "0001", "b", { source: "err" }),
@@ -167,12 +167,12 @@ test("filters keep replicas, types and times; banners pass the filter by replica
   assert.deepEqual(types({ replicas: ["0000"], types: ["err"] }), []);
 });
 
-test("a broadcast seen through one replica keeps that replica's cell, which names the sender", () => {
+test("a broadcast filtered to one replica keeps that replica's cell and shows the sender", () => {
   const trace = [send(1, 1, "0000", "0001"), deliver(1, 1, "0000", "0001"), send(1, 2, "0000", "0002")];
   assert.deepEqual(draw(messagesOf(trace, ["0001"]), { replicas: ["0001"] }).slice(1), ["    0.001 │ ← append 0000"]);
 });
 
-test("colours name the role and what stands out, and there are none without them", () => {
+test("the column view colors roles and errors only when colors are enabled", () => {
   const entries = [
     line(1, "0000", "x", { role: "leader" }),
     line(2, "0000", "y", { source: "err" }),
@@ -186,9 +186,9 @@ test("colours name the role and what stands out, and there are none without them
   assert.ok(draw(entries).every((text) => !text.includes("\u001b")));
 });
 
-test("colours only on a terminal, and not with NO_COLOR", () => {
+test("colors are enabled only on a terminal without NO_COLOR", () => {
   assert.equal(wantsColors({ isTTY: true }, {}), true);
-  assert.equal(wantsColors({ isTTY: true }, { NO_COLOR: "" }), true, "an empty one does not count");
+  assert.equal(wantsColors({ isTTY: true }, { NO_COLOR: "" }), true, "an empty NO_COLOR is ignored");
   assert.equal(wantsColors({ isTTY: true }, { NO_COLOR: "1" }), false);
   assert.equal(wantsColors({}, {}), false);
 });

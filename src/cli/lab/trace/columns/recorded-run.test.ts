@@ -8,7 +8,7 @@ import { RunLogWriter } from "../../../../course/log/index.ts";
 import { ConfigError } from "../../../flags.ts";
 import { entriesOf, readRun } from "./recorded-run.ts";
 
-test("a run's directory, its log and its trace can each be read; with both, messages come from the trace", async () => {
+test("readRun accepts a run directory, a log or a trace, and takes messages from the trace", async () => {
   const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   log.event({ type: "heal", text: "", at: 1 });
@@ -41,7 +41,7 @@ test("a run's directory, its log and its trace can each be read; with both, mess
   assert.deepEqual(await types(tracePath), [["0000", "0001"], "run", "heal", "ping"]);
 });
 
-test("what is no log is refused with file, line and reason", async () => {
+test("readRun rejects an invalid log with the file, line and reason", async () => {
   const directory = temporaryDirectory();
   const reason = async (place: string): Promise<string> => {
     try {
