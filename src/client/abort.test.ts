@@ -22,7 +22,7 @@ test("the listener leaves with the last waiter, and returns with the next one", 
   assert.equal(listenersOf(controller.signal), 0);
   let calls = 0;
   onAbort(controller.signal, () => calls++);
-  stop(); // a second time: the other waiter stays
+  stop(); // a second call must not remove the other callback
   controller.abort();
   assert.equal(calls, 1);
 });

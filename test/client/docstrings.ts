@@ -5,9 +5,9 @@ import ts from "typescript";
 import { ROOT } from "../support/repository.ts";
 
 export interface Docstring {
-  /** As in PUBLIC_METHODS: "client.put". Overloads repeat it. */
+  /** The name as in PUBLIC_METHODS, such as "client.put". Each overload has its own entry. */
   readonly method: string;
-  /** Without the comment's stars. Empty: the method has none. */
+  /** The text without comment markers, or an empty string if the method has no docstring. */
   readonly text: string;
 }
 
@@ -48,7 +48,7 @@ function methodsOf(owner: ts.Node): readonly ts.Node[] {
     return owner.initializer && ts.isObjectLiteralExpression(owner.initializer) ? owner.initializer.properties : [];
   if (ts.isInterfaceDeclaration(owner)) return owner.members.filter(ts.isMethodSignature);
   const methods = ts.isClassDeclaration(owner) ? owner.members.filter(ts.isMethodDeclaration) : [];
-  // Programs see the overloads of a method, and not its implementation.
+  // Callers see the overloads of a method, and not its implementation.
   return methods.filter((one) => !one.body || methods.filter((other) => nameOf(other) === nameOf(one)).length === 1);
 }
 

@@ -130,7 +130,7 @@ function examplesOf(page: string): Example[] {
   });
 }
 
-/** The examples' folder has no packages. */
+/** Resolves an import to an absolute URL, because the examples' folder has no node_modules. */
 function urlOf(name: string): string {
   return import.meta.resolve(name === "keelson" ? "../../src/index.ts" : name);
 }

@@ -32,10 +32,10 @@ import {
   WatchResponseSchema,
 } from "../../src/protocol/etcd/proto/index.ts";
 
-/** An answer, an error as gRPC has it, or silence. */
+/** The scripted reaction to a call: a response, a gRPC error, no response, or a broken connection. */
 export type Answer<T> = T | { readonly code: status; readonly details: string } | "silence" | "break the connection";
 
-/** A watcher's stream, at the server. */
+/** The server's side of a watch stream. */
 export interface WatchStream {
   readonly request: WatchRequest;
   send(response: MessageInitShape<typeof WatchResponseSchema>): void;
@@ -62,7 +62,7 @@ export class FakeMember implements AsyncDisposable {
     this.endpoint = `127.0.0.1:${port}`;
   }
 
-  /** With `credentials` it speaks TLS. */
+  /** Starts a member on a free port. Pass `credentials` to enable TLS. */
   static async start(
     answers: FakeAnswers,
     { credentials = ServerCredentials.createInsecure() }: { readonly credentials?: ServerCredentials } = {},

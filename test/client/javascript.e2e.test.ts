@@ -1,4 +1,4 @@
-// The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a
+// Tests calls from untyped JavaScript. Each call must work as intended, fail with a clear one-line error, or cause a
 // warning.
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
@@ -9,7 +9,7 @@ import { eventually } from "../support/eventually.ts";
 import { serveMember } from "../support/memory-host.ts";
 import { PUBLIC_METHODS } from "./public-methods.ts";
 
-// biome-ignore lint/suspicious/noExplicitAny: these calls are those that the compiler would refuse
+// biome-ignore lint/suspicious/noExplicitAny: the compiler would reject these calls
 type Untyped = any;
 
 const served = await serveMember({ limits: { bcryptCost: 4 } });
@@ -43,7 +43,7 @@ async function grantedTtlOf(key: string): Promise<number> {
   return (await client.leaseTime(kv?.lease ?? 0n)).grantedTtlSeconds;
 }
 
-/** The member applies its `nth` next write, and then answers as if the leader had changed. */
+/** Makes the member apply the `nth` write from now, and then respond with a leader change error. */
 function loseAnswer(nth: number): Disposable {
   const execute = served.member.execute.bind(served.member);
   let writes = 0;

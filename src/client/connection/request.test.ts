@@ -11,7 +11,7 @@ test("when a pause uses up the time, the error is that of the last try, and no f
   let tries = 0;
   const call = (_headers: unknown, _message: unknown, { finished }: { finished: (outcome: CallOutcome) => void }) => {
     const details = ++tries <= 2 ? "the proxy answered 502" : "context deadline exceeded";
-    nowMs += 495; // the second try leaves 10 ms, less than the pause after it
+    nowMs += 495; // the second attempt leaves 10 ms, which is less than the backoff
     queueMicrotask(() => finished({ type: "status", code: 14, details }));
   };
   const link = { channel: { call }, endpoint: { authority: "127.0.0.1:1" }, isOnlyOne: true };

@@ -1,4 +1,4 @@
-// When the client signs in again, and what becomes of the refused call.
+// Tests when the client reauthenticates, and the outcome of the call that was rejected.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RpcError } from "../../protocol/etcd/index.ts";

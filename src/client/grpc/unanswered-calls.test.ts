@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { UnansweredCalls } from "./unanswered-calls.ts";
 
-/** The verdict after each call. A number is the time of an answer. */
+/** Returns the result of `add` for each call. An event that is a number is the time of a response. */
 function verdicts(...events: readonly (number | readonly [sentMs: number, endedMs: number])[]): boolean[] {
   const calls = new UnansweredCalls();
   return events.flatMap((event) => {

@@ -1,4 +1,4 @@
-// Our bytes are those of the library, and we read what it writes.
+// Checks the client's specialized KV codec against the protobuf library.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
@@ -18,7 +18,7 @@ import { KeyValue, toHeader } from "./key-value.ts";
 import { toPutRequest, toRangeRequest } from "./options.ts";
 import { compare, op, toTxnRequest } from "./txn.ts";
 
-/** Asserts that the library reads `bytes` as the message that `init` stands for. */
+/** Asserts that the protobuf library decodes `bytes` to the message described by `init`. */
 function assertSame<S extends DescMessage>(schema: S, bytes: Uint8Array, init: MessageInitShape<S>): void {
   assert.deepEqual(
     fromBinary(schema, new Uint8Array(bytes)),
@@ -75,7 +75,7 @@ test("answers are read as the library reads them", () => {
   const expected = kvs.map((one) => one && new KeyValue(one));
   const expectedHeader = toHeader(put.header);
   for (let round = 0; round < 2; round++) {
-    // The second time the ids are known.
+    // The second round uses the cached cluster and member IDs.
     assert.deepEqual(decodePutResponse(toBinary(PutResponseSchema, put)), {
       header: expectedHeader,
       prevKv: expected[0],

@@ -9,7 +9,7 @@ import { KeyQueues, type QueueTurn } from "./key-queues.ts";
 
 const TIMEOUT_MS = 2000;
 
-/** One queue, on a clock that only the requests move. The connection is never used. */
+/** Creates one key queue with a fake clock that the test advances. The connection is never used. */
 function stage() {
   const time = { nowMs: 0 };
   const clock = useClock({ ...timers, performance: { now: () => time.nowMs }, RealDate: Date });
@@ -122,7 +122,7 @@ test("cancelled calls leave the queue while the call before them is still runnin
   const cancelled = cancels.map(({ signal }) => join(() => pass(0), signal));
   for (const at of [1, 2, 0]) cancels[at]?.abort();
   await Promise.all(cancelled);
-  // A call can share the running turn only if no other call is waiting.
+  // A call can run concurrently with the current call only if no other call is waiting.
   const later = queues.run("k", undefined, async () => "started", canShare);
   assert.equal(await Promise.race([later, pass(0)]), "started");
   blocker.resolve();

@@ -10,7 +10,7 @@ import { TlsConnector } from "./tls-connector.ts";
 const ca = issueCa("ca");
 const { cert, key } = issueLeaf("member", {}, ca);
 
-/** What the server sends, or why the connection ended. */
+/** Connects to a TLS server, and returns the first data received or the reason why the connection closed. */
 async function call(trusted: string, answer = (socket: TLSSocket): void => void socket.end("hello")): Promise<string> {
   const server = tls.createServer({ cert, key, maxVersion: "TLSv1.2" }, (socket) => {
     socket.on("error", () => socket.destroy());

@@ -1,4 +1,4 @@
-// A member whose queue of sign-ins is full refuses some of them. The client retries.
+// A member rejects Authenticate calls when its queue is full. The client must retry them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, RpcError } from "../../../src/client/index.ts";

@@ -1,4 +1,5 @@
-// Calls when members fail: no write is applied twice, and none of unknown outcome is reported as failed.
+// Tests calls during member failures. A write must never be applied twice, or be reported as failed if its outcome is
+// unknown.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
@@ -17,7 +18,7 @@ async function closedPort(): Promise<string> {
   return `127.0.0.1:${(await freePorts(1))[0]}`;
 }
 
-/** What a call rejects with. */
+/** Returns the RpcError with which a call rejects. */
 async function rejection(call: Promise<unknown>): Promise<RpcError> {
   try {
     await call;
@@ -66,7 +67,7 @@ for (const fate of ["break the connection", "silence"] as const) {
     await using member = await FakeMember.start({ put: () => fate, range: () => ({ header }) });
     await using other = await FakeMember.start({ put: () => ({ header }) });
     await using client = new Client({ endpoints: [member.endpoint, other.endpoint], requestTimeoutMs: 1000 });
-    await client.get("k"); // now it is connected, and the time is the write's alone
+    await client.get("k"); // connect first, so that dialing does not use the write's timeout
     const error = await rejection(client.put("k", "v"));
     assert.ok(error instanceof IndeterminateError, `${error.name}: ${error.message}`);
     assert.deepEqual([member.calls.put, other.calls.put], [1, 0]);
@@ -138,7 +139,7 @@ test("a member without a leader is the reason, not that the other one cannot be 
   await using member = await FakeMember.start({ put: () => noLeader });
   await using silent = await Cable.to(member.endpoint);
   silent.hold();
-  // Each silent endpoint takes 250 ms of a search, so the call's time is over before the member is found again.
+  // Each unresponsive endpoint delays dialing by 250 ms, so the call times out before it reaches the member again.
   const endpoints = [member.endpoint, ...Array<string>(5).fill(silent.endpoint)];
   await using client = new Client({ endpoints, requestTimeoutMs: 900 });
   const error = await rejection(client.put("k", "v"));

@@ -1,11 +1,11 @@
-// Options that the system `full` doesn't draw for each method that takes them (test/lab/full/client-methods.ts).
+// Tests options that the `full` simulation does not generate for every method (test/lab/full/client-methods.ts).
 import assert from "node:assert/strict";
 import { type Client, type KeySelection, op, type TxnResult, type WatchedChange } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";
 import { testOnStage } from "../promises/stage.ts";
 
 const KEYS = ["a", "b", "b1", "c", "d"];
-/** Each with the key "b". */
+/** Key selections and the keys that they match, starting from the key "b". */
 const SELECTIONS: readonly (readonly [KeySelection, readonly string[]])[] = [
   [{}, ["b"]],
   [{ prefix: true }, ["b", "b1"]],
@@ -13,7 +13,7 @@ const SELECTIONS: readonly (readonly [KeySelection, readonly string[]])[] = [
   [{ fromKey: true }, ["b", "b1", "c", "d"]],
 ];
 
-/** The keys that a method reaches with a selection. The last one deletes them. */
+/** For each method, returns the keys that a selection matches. `delete` must come last. */
 const METHODS: Readonly<Record<string, (client: Client, selection: KeySelection) => Promise<readonly string[]>>> = {
   get: async (client, selection) => (await client.get("b", selection)).kvs.map(({ keyText }) => keyText),
   history: async (client, selection) => [...new Set(keysOf(await collect(client.history("b", selection))))],

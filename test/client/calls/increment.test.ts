@@ -1,4 +1,4 @@
-// `increment` as a command of its own, and as an `update` where the cluster lacks that command.
+// Tests `increment` with the Increment RPC, and with the fallback to `update` if the cluster lacks that RPC.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type Client, IndeterminateError, RpcError } from "../../../src/client/index.ts";
@@ -16,7 +16,7 @@ async function start(): Promise<Testbed> {
   return testbed;
 }
 
-/** Lists the client's requests by name. `refusalOf` may answer one instead of the member. */
+/** Records the names of the client's RPCs. If `refusalOf` returns an error, the RPC fails without being sent. */
 function spyOn(t: TestContext, { connection }: Client, refusalOf?: (name: string) => RpcError | undefined): string[] {
   const request = connection.request.bind(connection);
   const names: string[] = [];

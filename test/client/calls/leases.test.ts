@@ -1,4 +1,4 @@
-// Keeping leases alive, whatever their time to live.
+// Tests lease renewal with short and very long TTLs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Connection } from "../../../src/client/connection/connection.ts";
@@ -25,7 +25,7 @@ test("a lease of years is renewed: no timer is set to more than it can hold", as
   const warnings: Error[] = [];
   process.on("warning", (warning) => warnings.push(warning));
   const end = new AbortController();
-  const askedMs = performance.now() - (ttlSeconds * 1000) / 2; // a third of its time is over
+  const askedMs = performance.now() - (ttlSeconds * 1000) / 2; // more than a third of the TTL has passed
   for await (const { TTL } of renewals(connection, { id: 5n, ttlSeconds, askedMs, signal: end.signal })) {
     assert.equal(TTL, BigInt(ttlSeconds));
     end.abort();

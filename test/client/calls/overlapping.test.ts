@@ -1,4 +1,4 @@
-// Calls that overlap on one object: a transaction, a watcher, a lock, or the client's sign-in.
+// Tests concurrent calls on one object: a transaction, a watcher, a lock, or the client's authentication.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { UnreachableError } from "../../../src/client/errors.ts";
@@ -150,7 +150,7 @@ test("overlapping calls share a sign-in: each failure names its own call, and a 
   assert.equal(root.connection.token(), token);
 });
 
-/** Runs `interfere` when the member has answered the client's next call, and before it receives another. */
+/** Runs `interfere` after the member has responded to the client's next call, and before any further call is sent. */
 function afterFirstRead(t: TestContext, { connection }: Client, interfere: () => Promise<unknown>): void {
   const request = connection.request.bind(connection);
   let first: Promise<Uint8Array> | undefined;

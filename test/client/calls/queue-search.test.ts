@@ -1,4 +1,5 @@
-// The search for contenders among other keys: against a model, at a member that omits leases, and by its cost.
+// Tests the search for a lock's contenders among unrelated keys: its results against a model, its behavior with a
+// member that omits leases, and its number of requests.
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -36,7 +37,7 @@ const DATA: readonly Key[] = [
   ["1a\n", 26n],
   ["0x1a", 26n],
 ];
-/** Each is the beginning of more keys than a first page has. */
+/** Key prefixes, each of which is filled with more keys than fit on the first page. */
 const CROWDS = ["-0/", "00", "1/", "1a-", "25", "data/", "ffff"];
 
 for (const omitsLeases of [false, true]) {
@@ -121,7 +122,7 @@ async function putKeys(client: Client, keys: readonly Key[]): Promise<number> {
   return (await client.txn({ do: puts }).commit()).header.revision;
 }
 
-/** Makes the member answer as etcd 3.7 does. */
+/** Removes leases from keys-only responses, as etcd 3.7 does. */
 function omitLeases(t: TestContext, { connection }: Client): void {
   const send = connection.request.bind(connection);
   const strip = ({ keysOnly, sortTarget }: RangeRequest, response: RangeResponse): RangeResponse => {

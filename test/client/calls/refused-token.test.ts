@@ -1,4 +1,4 @@
-// A token that becomes invalid between two attempts of a lease's grant, after the first was applied.
+// Tests an auth token that becomes invalid between two attempts of a lease grant, after the first was applied.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, RpcError } from "../../../src/client/index.ts";

@@ -1,4 +1,4 @@
-// A cancellation, or the closing of a client, skips no bookkeeping.
+// Tests that cleanup still happens when a call is cancelled or its client is closed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../support/eventually.ts";

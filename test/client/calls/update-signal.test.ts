@@ -1,4 +1,4 @@
-// A signal ends an update while its callback is running.
+// Tests aborting an update while its callback is running.
 import assert from "node:assert/strict";
 import { assertTime, testOnStage } from "../promises/stage.ts";
 

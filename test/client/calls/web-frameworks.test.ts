@@ -1,4 +1,4 @@
-// What web frameworks and their test environments require of arguments and results.
+// Tests that the client's arguments and results work with web frameworks and their test environments.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";

@@ -1,4 +1,4 @@
-// The client's only endpoint is a TCP balancer, which chooses a member for each connection and forgets idle
+// Tests a client whose only endpoint is a TCP load balancer, which chooses a member for each connection and drops idle
 // connections.
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -109,7 +109,7 @@ test("a quiet connection that etcd's policy forbids to ping is replaced", async 
   let pinged = new AbortController();
   balancer.tap = (near) => near.on("data", (bytes: Buffer) => bytes.includes(PING) && pinged.abort());
   await using client = new Client({ endpoints: [balancer.endpoint], dialKeepAliveTimeMs: 20 });
-  // No answer follows these two pings, so a third would need an open stream.
+  // No response follows these two pings, so a third would need an open stream.
   for (const _ of [1, 2]) {
     await assert.rejects(client.get("k", { signal: pinged.signal }), { code: "cancelled" });
     pinged = new AbortController();

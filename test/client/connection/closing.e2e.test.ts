@@ -12,7 +12,7 @@ const RESET = 3;
 const PREFACE_BYTES = 24;
 const SETTINGS = Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
 
-/** A server that introduces itself, and never answers a call. */
+/** Starts a server that completes the HTTP/2 handshake but never responds to a call. */
 async function mute() {
   const received: Buffer[] = [];
   const { promise: ended, resolve } = Promise.withResolvers<void>();
@@ -26,7 +26,7 @@ async function mute() {
   const { port } = server.address() as net.AddressInfo;
   return {
     endpoint: `127.0.0.1:${port}`,
-    /** The types of all frames of the first connection, when that is closed. */
+    /** Waits for the first connection to close, and returns the types of all frames received. */
     frames: async (): Promise<number[]> => {
       await ended;
       const bytes = Buffer.concat(received);
@@ -61,7 +61,7 @@ test("close() ends also the calls at a member that was left before", async () =>
   await client.put("k", "v");
   hanging.hold();
   const write = client.put("k", "late").catch((error: unknown) => error);
-  await client.get("k"); // goes on at the other member
+  await client.get("k"); // fails over to the other member
   const closedMs = performance.now();
   client.close();
   assert.ok((await write) instanceof IndeterminateError);

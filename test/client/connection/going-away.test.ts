@@ -1,5 +1,5 @@
-// Servers that end connections and refuse requests, as etcd and proxies do when they restart or are busy. Node's own
-// HTTP/2 server plays them.
+// Tests servers that close connections and refuse streams, as etcd and proxies do when they restart or are overloaded.
+// Node's HTTP/2 server stands in for them.
 import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { test } from "node:test";
@@ -10,7 +10,7 @@ import { PutRequestSchema } from "../../../src/protocol/etcd/proto/index.ts";
 /** gRPC puts a byte and a length before each message. */
 const PREFIX_BYTES = 5;
 
-/** Carries out puts, except those that `isRefused` says: these it has not looked at. */
+/** A fake member that records puts. If `isRefused` returns true, the stream is refused without being read. */
 class NodeMember implements AsyncDisposable {
   /** The values that were put. */
   readonly values: string[] = [];
@@ -34,7 +34,7 @@ class NodeMember implements AsyncDisposable {
         member.values.push(Buffer.from(value).toString());
         stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
         stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
-        stream.end(Buffer.alloc(PREFIX_BYTES)); // an empty answer
+        stream.end(Buffer.alloc(PREFIX_BYTES)); // an empty response
         options.answered?.(stream.session, member.values.length);
       });
     });

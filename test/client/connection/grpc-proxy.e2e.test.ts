@@ -1,5 +1,4 @@
-// The client with a server that answers as etcd's gRPC proxy does. test/etcd/clients/grpc-proxy.e2e.test.ts runs the
-// real one.
+// Tests the client against a fake of etcd's gRPC proxy. test/etcd/clients/grpc-proxy.e2e.test.ts uses the real proxy.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";

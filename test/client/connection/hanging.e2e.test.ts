@@ -1,4 +1,4 @@
-// Hung members: the client switches to another member, but not without a reason.
+// Tests that the client fails over from a hung member, and does not fail over unnecessarily.
 import assert from "node:assert/strict";
 import type net from "node:net";
 import { describe, test } from "node:test";
@@ -14,7 +14,7 @@ interface Two extends AsyncDisposable {
   readonly endpoints: readonly string[];
 }
 
-/** Two ways to one member: a hanging and a healthy member of one cluster. */
+/** Creates two proxies to one member, which act as two members of a cluster that can hang independently. */
 async function twoWays(served: ServedMember): Promise<Two> {
   const cables = [await Cable.to(served.address), await Cable.to(served.address)] as const;
   return {
@@ -26,7 +26,7 @@ async function twoWays(served: ServedMember): Promise<Two> {
   };
 }
 
-/** A client that is connected through the first cable. On a busy machine the second one could otherwise win. */
+/** Returns a client that is connected through the first proxy. On a busy machine, the second could otherwise win. */
 async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOptions> = {}): Promise<Client> {
   const client = new Client({ endpoints, dialTimeoutMs: 10_000, ...options });
   cables[1].connectionsMax = 0;
@@ -42,7 +42,7 @@ test("a program whose first endpoint hangs uses the second one", async () => {
   await using client = new Client({ endpoints: ways.endpoints });
   await client.put("k", "v");
   ways.cables[0].release();
-  while (ways.cables[0].open > 0) await new Promise((resolve) => setImmediate(resolve)); // it was closed
+  while (ways.cables[0].open > 0) await new Promise((resolve) => setImmediate(resolve)); // wait until it is closed
 });
 
 test("the member in use hangs: reads go on elsewhere, and a write in flight keeps waiting for its answer", async () => {
@@ -59,7 +59,7 @@ test("the member in use hangs: reads go on elsewhere, and a write in flight keep
   assert.equal((await client.getKey("k"))?.text, "late");
 });
 
-/** Calls until one call succeeds. Fails after `failuresMax` others. */
+/** Repeats `call` until it succeeds, tolerating up to `failuresMax` failures. */
 async function untilAnswered(call: () => Promise<unknown>, failuresMax: number): Promise<void> {
   for (let failures = 0; ; failures++) {
     try {
@@ -118,7 +118,7 @@ test("a watch at a member that hangs goes on at another one, and loses nothing",
   await watcher.ready();
   ways.cables[0].hold();
   await other.put("k", "while it hangs");
-  await client.get("k"); // its answer is late, so the member is pinged
+  await client.get("k"); // the response is late, so the member is pinged
   for await (const { events } of watcher) {
     assert.deepEqual(
       events.map(({ kv }) => kv.text),

@@ -1,5 +1,5 @@
-// A proxy in front of a member answers with its own page. Calls and streams report the HTTP status, with the code that
-// gRPC gives it.
+// Tests a proxy that responds with an HTML error page. Calls and streams must report the HTTP status and the
+// corresponding gRPC code.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";

@@ -1,5 +1,5 @@
-// RFC 9113, §5.1.2: a client opens no more streams than its server allows. nginx closes a connection that does, with
-// all calls on it.
+// RFC 9113, §5.1.2: a client must not open more streams than the server allows. Otherwise nginx closes the connection,
+// which fails all its calls.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -17,10 +17,7 @@ import { serveMember } from "../../support/memory-host.ts";
 
 const STREAMS_MAX = 10;
 
-/**
- * A member with the limit, a client of it, and the maximum number of streams that were open on one connection between
- * them.
- */
+/** Starts a member with a stream limit and a client, and records the peak number of open streams per connection. */
 async function limited({ dialTimeoutMs = 10_000 } = {}) {
   const served = await serveMember({ streamsMax: STREAMS_MAX });
   const cable = await Cable.to(served.address);

@@ -1,4 +1,4 @@
-// The client speaks TLS with members of another gRPC library, and says why it cannot: what failed, and what to do.
+// Tests the client's TLS support against grpc-js servers, including the causes and advice in its error messages.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -26,14 +26,14 @@ const stranger = await issueCertificate(await createAuthority(), { name: "alice"
 
 const header = { revision: 7n };
 
-/** A member with TLS; a mutual one requires certificates of its clients. */
+/** Starts a TLS member. With `isMutual`, the member requires client certificates. */
 function start({ cert, key }: CertifiedKey = member, { isMutual = true } = {}): Promise<FakeMember> {
   const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };
   const credentials = ServerCredentials.createSsl(Buffer.from(ca), [pair], isMutual);
   return FakeMember.start({ put: () => ({ header }), range: () => ({ header }) }, { credentials });
 }
 
-/** Puts a key. Gives "OK", or why no member could be reached. */
+/** Puts a key. Returns "OK", or the reason why the member could not be reached. */
 async function put(endpoint: string, options?: TlsOptions): Promise<string> {
   await using client = new Client({ endpoints: [endpoint], tls: options, dialTimeoutMs: 1000 });
   try {

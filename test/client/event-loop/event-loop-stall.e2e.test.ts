@@ -1,4 +1,4 @@
-// Event-loop stalls of the program, as in a long computation or while its machine sleeps.
+// Tests the client after event loop stalls, such as a long computation or a suspended machine.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -11,7 +11,7 @@ const TIMEOUT_MS = 1000;
 
 interface Member extends AsyncDisposable {
   readonly port: number;
-  /** Connections, and answers that are on their way after the first write. */
+  /** Two counters: accepted connections, and responses sent after the first write. */
   readonly counts: Int32Array;
 }
 
@@ -29,13 +29,13 @@ function stallEventLoop(ms: number): void {
 test("an answer that arrived during a stall counts, though its timeout has passed, and its member stays in use", async () => {
   await using member = await memberInThread();
   const { counts, port } = member;
-  // Two names of one member: a client with one endpoint never leaves it.
+  // Use two names for one member, because a client with a single endpoint never fails over.
   await using client = new Client({ endpoints: [`127.0.0.1:${port}`, `localhost:${port}`] });
   await client.get("k");
   const request = { key: Buffer.from("k"), value: Buffer.from("v") };
   const write = client.connection.unary(KV.method.put, request, { kind: "write", timeoutMs: TIMEOUT_MS });
-  await nextTurn(); // it is sent
-  Atomics.wait(counts, 1, 0); // it is answered
+  await nextTurn(); // the request is sent
+  Atomics.wait(counts, 1, 0); // the response is sent
   const connections = counts[0]; // on a busy machine, the client has dialled both names
   stallEventLoop(TIMEOUT_MS + 100);
   assert.equal((await write).header?.revision, 2n);

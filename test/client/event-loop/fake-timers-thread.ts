@@ -1,5 +1,6 @@
-// A program under fake timers, as Jest installs them before it loads a test: the clocks stand still, and no global
-// timer ever fires. `workerData` has the endpoints. A failure ends the thread with its error.
+// A worker thread that uses the client under fake timers, installed before any import as Jest does. The clocks are
+// frozen, and no global timer ever fires. `workerData` has the endpoints. A failure terminates the thread with its
+// error.
 import assert from "node:assert/strict";
 import { workerData } from "node:worker_threads";
 
@@ -22,7 +23,7 @@ const { healthy, faulty }: { readonly healthy: string; readonly faulty: string }
 
 {
   await using client = new Client({ endpoints: [healthy] });
-  // More frames arrive at once than one turn of the event loop handles.
+  // More frames arrive at once than one event loop iteration handles.
   await Promise.all(Array.from({ length: 600 }, (_, at) => client.put(`many/${at}`, "v")));
   assert.equal((await client.get("many/", { prefix: true })).count, 600);
 

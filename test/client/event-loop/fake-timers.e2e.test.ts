@@ -1,5 +1,5 @@
-// The client in a test that uses fake timers. Under Jest's it runs in a thread, so that the members keep their real
-// ones.
+// Tests the client under fake timers. With Jest-style fakes, the client runs in a worker thread, so that the members
+// keep their real timers.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -37,7 +37,7 @@ test("advancing node:test's fake timers and its Date expires no lock", async (t)
 });
 
 test("a connection attempt times out under node:test's fake timers", { timeout: 30_000 }, async (t) => {
-  // No member: it would cancel its real timers with the fake functions, and this process would never exit.
+  // A real member would cancel its real timers with the fake functions, and this process would never exit.
   const { promise: closed, resolve } = Promise.withResolvers();
   await using silent = net.createServer((socket) => socket.on("error", resolve).on("close", resolve).resume());
   await once(silent.listen(0, "127.0.0.1"), "listening");

@@ -17,8 +17,8 @@ const LONG_TIMEOUTS = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialK
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
 
 /**
- * Returns the length of the longest list that Node has kept for one of `signals` from now on: of listeners, or of
- * dependent signals.
+ * Starts tracking `signals`. The returned function gives the peak number of listeners or dependent signals on any one
+ * of them.
  */
 function longestList(t: TestContext, signals: readonly AbortSignal[]): () => number {
   let listeners = 0;
@@ -131,7 +131,7 @@ test("a renewal that waits behind calls on its connection is also sent on a seco
   const options = { ...LONG_TIMEOUTS, dialKeepAliveTimeMs: 20, dialKeepAliveTimeoutMs: 120_000 };
   await using client = new Client({ endpoints: [cable.endpoint], ...options });
   const { id } = await client.grantLease(600);
-  cable.forget(); // the member doesn't get to what follows on this connection
+  cable.forget(); // the member receives nothing more on this connection
   const put = client.put("k", "v");
   for (const _ of [1, 2]) assert.equal((await renewLease(client.connection, id, { timeoutMs: 10_000 })).TTL, 600n);
   cable.release();

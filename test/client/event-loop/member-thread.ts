@@ -1,5 +1,5 @@
-// A member in its own thread, so that it answers while the program's event loop stalls. `workerData` is shared memory
-// with two counters: connections, and answers sent after the first write.
+// Runs a member in a worker thread, so that it responds while the test's event loop is stalled. `workerData` is shared
+// memory with two counters: connections, and responses sent after the first write.
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
@@ -11,7 +11,7 @@ const served = await serveMember();
 const member: Member = served.member;
 const execute = member.execute.bind(member);
 member.execute = async (command) => {
-  await delay(50); // so that the answer arrives during the program's stall
+  await delay(50); // so that the response arrives during the stall
   return await execute(command);
 };
 const relay = net.createServer((near) => {

@@ -87,7 +87,7 @@ function testsWith(product: Product): void {
   test("a cluster that restarts as a whole: calls, watches, leases and waits for locks go on", async () => {
     await using watcher = client.watch("restart");
     await watcher.ready();
-    await using lease = await client.lease(300); // a busy machine takes its time to restart them
+    await using lease = await client.lease(300); // the restart may be slow on a busy machine
     await client.put("leased", "v", { lease: lease.id });
     const held = await client.lock("restart-lock", { ttlSeconds: 300 });
     const waiting = client.lock("restart-lock", { ttlSeconds: 300 });

@@ -1,4 +1,4 @@
-// A service that reads and writes every 50 ms, while a member hangs that does not lead: a cluster of real processes.
+// Tests a service that reads and writes every 50 ms while a follower hangs, in a cluster of real processes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,12 +13,12 @@ interface Call {
   readonly error: unknown;
 }
 
-/** Begins a write and a read every 50 ms, whatever became of those before. */
+/** Starts a write and a read every 50 ms, without waiting for earlier calls. */
 class Service {
   readonly #client: Client;
   readonly #timer: NodeJS.Timeout;
   readonly #calls: Promise<Call>[] = [];
-  /** Calls that have ended. */
+  /** The number of completed calls. */
   ended = 0;
 
   constructor(client: Client) {
@@ -29,12 +29,12 @@ class Service {
     }, EVERY_MS);
   }
 
-  /** Calls that have begun. */
+  /** The number of started calls. */
   get begun(): number {
     return this.#calls.length;
   }
 
-  /** What became of all calls, in the order in which they began. */
+  /** Stops the service, and returns the outcomes of all calls in the order in which they started. */
   async stop(): Promise<readonly Call[]> {
     clearInterval(this.#timer);
     const calls = await Promise.all(this.#calls);
@@ -57,7 +57,10 @@ class Service {
   }
 }
 
-/** A client that knows all members, and uses the one at `index`: a busy machine may have it begin with another one. */
+/**
+ * Returns a client that knows all members and is connected to the member at `index`. Retries if the client connects to
+ * another member, which can happen on a busy machine.
+ */
 async function clientAt({ members }: Cluster, index: number): Promise<Client> {
   const urls = members.map(({ clientUrl }) => clientUrl);
   const url = urls[index] ?? "";
@@ -71,8 +74,8 @@ async function clientAt({ members }: Cluster, index: number): Promise<Client> {
 }
 
 /**
- * A member that does not lead hangs. The calls of three services: at the leader, at the third member, and at the one
- * that hangs, from 2 s after that.
+ * Pauses a follower while one service is connected to each member, and returns the services' calls. For the paused
+ * member's service, only calls that start at least 2 s after the pause are included.
  */
 async function hang(cluster: Cluster): Promise<Record<"leader" | "other" | "hung", readonly Call[]>> {
   const leader = await cluster.leader();
@@ -85,7 +88,8 @@ async function hang(cluster: Cluster): Promise<Record<"leader" | "other" | "hung
   };
   await awaitCalls(10);
   cluster.member(hung).signal("SIGSTOP");
-  await awaitCalls(2 * (2000 / EVERY_MS)); // a busy machine takes longer for them than 2 s, and so does the client for its pings
+  // Wait for about 2 s, measured in calls, because a busy machine also delays the client's pings.
+  await awaitCalls(2 * (2000 / EVERY_MS));
   const { begun } = atHung;
   await awaitCalls(40);
   // The member still hangs, so a call that depends on it fails.
@@ -99,7 +103,7 @@ test("while a member hangs, no call fails at another one, nor in its own client 
   try {
     for (;;) {
       const { leader: control, ...services } = await hang(cluster);
-      // On a machine that is busy enough the leader changes: that says nothing about clients.
+      // An overloaded machine can cause a leader change, which invalidates this attempt.
       if (new Set(control.map(({ header }) => header?.raftTerm)).size > 1) continue;
       const slowestOf = (calls: readonly Call[]): number => Math.ceil(Math.max(...calls.map(({ tookMs }) => tookMs)));
       t.diagnostic(`slowest of ${control.length} calls at the leader: ${slowestOf(control)} ms`);

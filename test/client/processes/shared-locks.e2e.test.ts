@@ -1,4 +1,4 @@
-// Our locks exclude those of other clients, and theirs ours, with data between the contenders.
+// Tests mutual exclusion between this client's locks and those of other clients, with data keys under the lock prefix.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
@@ -13,7 +13,7 @@ import { skipWithout } from "../../support/system-programs.ts";
 
 /** etcd3 puts its elections under this prefix. */
 const NAME = "election/shared";
-/** The last release that took every key under the name for a contender. */
+/** The last release that treated every key under the lock's name as a contender. */
 const RELEASE = "59485f49";
 /** The last release in which each waiter had its own watch. */
 const UNSHARED_RELEASE = "fd19d06f";

@@ -1,4 +1,4 @@
-// The promises of the calls for members, maintenance and users that the examples of the reference don't show.
+// Tests documented guarantees of the cluster, maintenance and auth calls that the reference's examples do not cover.
 import assert from "node:assert/strict";
 import { KV } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";

@@ -1,4 +1,4 @@
-// The promises that all calls share: timeouts, cancellation, the end of the client, and which calls are retried.
+// Tests the guarantees that all calls share: timeouts, cancellation, closing the client, and retries.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type Cancellable, type Client, IndeterminateError, KV, op, RpcError } from "../../../src/client/index.ts";
@@ -302,7 +302,7 @@ describe("retries", () => {
   );
 });
 
-/** A program that has just had an answer, so that it sends writes without a ping. */
+/** Returns a partitioned client that has just received a response, so it sends writes without a ping first. */
 async function connectedAndCutOff(stage: Stage, options?: Parameters<Stage["program"]>[0]): Promise<Program> {
   const program = stage.program(options);
   await program.client.get("k");

@@ -1,5 +1,5 @@
 // The table "What each failure costs" of docs/guarantees.md, as a client sees it. test/lab/join and test/server have
-// the rows about lost, moved and damaged disks.
+// the rows about lost, moved and corrupt disks.
 import assert from "node:assert/strict";
 import { IndeterminateError } from "../../../src/client/index.ts";
 import { assertTime, EXPIRY_SLACK_MS, gapsOf, type Stage, testOnStage } from "./stage.ts";

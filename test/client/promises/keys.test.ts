@@ -1,4 +1,4 @@
-// The promises of reads and writes: their options, TTLs, counters, updates and transactions.
+// Tests the documented guarantees of reads and writes: options, TTLs, counters, updates and transactions.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
 import {
@@ -12,7 +12,7 @@ import {
 import { collect } from "../../support/collect.ts";
 import { assertTime, EXPIRY_SLACK_MS, gapsOf, type Stage, testOnStage } from "./stage.ts";
 
-/** The newest, one without the command `increment`, and one that grants no lease with a put, like etcd. */
+/** Cluster versions. Version 5 lacks the Increment RPC, and version 4, like etcd, cannot grant a lease in a put. */
 const VERSIONS = [6, 5, 4];
 
 type Write = (client: Client, key: string, options: { readonly ttlSeconds?: number }) => Promise<unknown>;

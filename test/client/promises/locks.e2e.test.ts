@@ -1,11 +1,12 @@
-// The promises of locks, elections and leases: how long they last, when their holders learn of a loss, and their cost.
+// Tests the documented guarantees of locks, elections and leases: their lifetime, when a holder detects a loss, and the
+// number of requests.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
 import { type Client, IndeterminateError, type LockOptions, op, RpcError } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";
 import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, type Program, type Stage, testOnStage } from "./stage.ts";
 
-/** Something that a program holds by a renewed lease, with a key under "name/". */
+/** A lock or leadership that a client holds through a renewed lease. */
 interface Held {
   readonly lost: AbortSignal;
   end(): Promise<unknown>;
@@ -13,7 +14,7 @@ interface Held {
 
 interface Holder {
   readonly defaultTtlSeconds: number;
-  /** The name of its queue. */
+  /** The name under which contenders queue. */
   readonly queue: string;
   take(client: Client, options: LockOptions): Promise<Held>;
 }
@@ -125,7 +126,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
         assert.equal(lost.aborted, false);
         stage.shiftWallClock(500);
         assert.throws(() => lost.throwIfAborted(), { code: "not-found" });
-        // The holder has been told, so renewals must not keep the lock from others.
+        // The holder has been notified of the loss, so it must stop renewing the lease.
         assertTime(await stage.timeOf(stage.other.lock(queue)), 5850, 2000 + EXPIRY_SLACK_MS);
       },
     );
@@ -346,7 +347,8 @@ describe("the wait for a lock", () => {
     assertTime(await rejected, 20_000, 5);
   });
 
-  // A short queue is followed by one watch. A longer one is read again, and the longest exceeds a page.
+  // The lengths cover a short queue that is tracked with one watch, a queue that is reread, and a queue that exceeds
+  // one page.
   for (const length of [3, 12, 40]) {
     testOnStage(`ends in order for ${length} waiters, of which one gives up and one loses its key`, async (stage) => {
       const { client } = stage.program();

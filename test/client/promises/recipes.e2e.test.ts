@@ -1,5 +1,5 @@
-// The promises of `once`, `elect` and `live` about time, outages and cancellation. locks.e2e.test.ts has those of their
-// locks.
+// Tests the documented guarantees of `once`, `elect` and `live` about timing, outages and cancellation.
+// locks.e2e.test.ts tests the underlying locks.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
 import { type LockOptions, RpcError, type Turn } from "../../../src/client/index.ts";

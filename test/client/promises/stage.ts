@@ -1,5 +1,5 @@
-// The fixture of the tests in this folder: the real client and real members in virtual time, where a test can check
-// a TTL of a minute to the millisecond, and takes no real time for it.
+// The fixture for the tests in this folder. It runs the real client and real members in virtual time, so a test can
+// check a one-minute TTL to the millisecond without waiting.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
@@ -10,12 +10,13 @@ import { UNSUPPORTED_BY_MEMBERS } from "../../../src/protocol/etcd/index.ts";
 
 /** Covers a few round trips, including a slow packet of the simulated network. */
 const SLACK_MS = 150;
-/** A member looks for expired leases at intervals. */
+/** Allows for the interval at which a member checks for expired leases. */
 export const EXPIRY_SLACK_MS = 700;
 const POLL_MS = 10;
 
 /**
- * Runs `body` beside a cluster, by default of one member. A process warning fails the test, unless the body takes it.
+ * Declares a test that runs `body` with a simulated cluster, by default of one member. A process warning fails the test
+ * unless `body` removes it from `stage.warnings`.
  */
 export function testOnStage(
   name: string,
@@ -43,7 +44,7 @@ export function gapsOf(timesMs: readonly number[], unitMs: number): number[] {
   return timesMs.slice(1).map((ms, at) => Math.round((ms - (timesMs[at] ?? 0)) / unitMs) * unitMs);
 }
 
-/** Resolves with the signal's reason. It listens, so reading the signal can't be what aborts it. */
+/** Resolves with the signal's reason. Uses the abort event, because polling a lease's signal can trigger the abort. */
 export async function abortOf(signal: AbortSignal): Promise<unknown> {
   await once(signal, "abort");
   return signal.reason;
@@ -72,12 +73,12 @@ export class Stage {
     return this.run.cluster.member("m1").running ?? assert.fail("m1 doesn't run");
   }
 
-  /** A client on a machine of its own. It tries the members in the order of their names. */
+  /** Creates a client on its own simulated machine. The client tries the members in name order. */
   program(options: Partial<ConnectionOptions> = {}): Program {
     return new Program(this.run, options);
   }
 
-  /** Resolves with a program that signs in as root. */
+  /** Enables authentication, and returns a program that authenticates as root. */
   async enableAuthentication(): Promise<Program> {
     const { auth } = this.other;
     await auth.addUser("root", "secret");
@@ -112,7 +113,7 @@ export class Stage {
     return lease === 0n ? undefined : (await this.other.leaseTime(lease)).grantedTtlSeconds;
   }
 
-  /** Compacts the history beyond the position of the program's watches. `change` runs first, unseen by them. */
+  /** Disconnects the program, runs `change`, and compacts the history past the program's watches. */
   async compactBehind(program: Program, change?: () => Promise<unknown>): Promise<void> {
     const reconnect = program.cutOff();
     program.disconnect();
@@ -122,7 +123,7 @@ export class Stage {
     reconnect();
   }
 
-  /** Cuts a member off from the others, but not from clients, until the result is called. */
+  /** Partitions a member from its peers, but not from clients. Returns a function that heals the partition. */
   partition(member: string): () => void {
     const { network, members } = this.run;
     return network.cut((...ends) => ends.includes(member) && ends.every((name) => members.includes(name)));
@@ -133,7 +134,7 @@ export class Stage {
     for (const machine of this.run.processes) if (machine.kind !== "member") machine.wallOffsetMs += ms;
   }
 
-  /** The first member serves requests as an older cluster does, until the result is called. */
+  /** Makes the first member behave like an older cluster version. Returns a function that undoes this. */
   downgrade(version: number): () => void {
     const { member } = this;
     const execute = member.execute.bind(member);
@@ -157,7 +158,7 @@ export class Stage {
     this.#t.mock.method(member, "execute", replacement, { times: 1 });
   }
 
-  /** The first member applies its next write, and the program's connection breaks before the answer. */
+  /** Breaks the program's connection after the first member applies its next write, so the response is lost. */
   loseNextAnswer(program: Program): void {
     this.onNextWrite((apply) => apply().finally(() => program.disconnect()));
   }
@@ -169,7 +170,7 @@ export class Program {
   readonly sockets: VirtualSocket[] = [];
   readonly #run: SeedRun;
   readonly #name: string;
-  /** Its calls and streams, such as "Txn" and "Watch". The retries of a call aren't listed. */
+  /** The client's calls and streams, such as "Txn" and "Watch", excluding retries. */
   readonly #requests: { readonly method: string; readonly atMs: number }[] = [];
   readonly #afterAnswer = new Map<string, () => unknown>();
 
@@ -186,7 +187,7 @@ export class Program {
     this.#spy();
   }
 
-  /** The methods of its requests since the last call of this. */
+  /** Returns the method names of the recorded requests, and clears the record. */
   takeRequests(): string[] {
     return this.#requests.splice(0).map(({ method }) => method);
   }
@@ -195,17 +196,17 @@ export class Program {
     return this.#requests.filter((request) => request.method === method).map(({ atMs }) => atMs);
   }
 
-  /** Runs `act` between the next answer to a call of `method`, and its delivery to the caller. */
+  /** Runs `act` when the next response to `method` arrives, before the caller receives that response. */
   afterNext(method: string, act: () => unknown): void {
     this.#afterAnswer.set(method, act);
   }
 
-  /** Holds its packets in both directions, until the result is called. */
+  /** Holds the client's packets in both directions. Returns a function that restores the network. */
   cutOff(): () => void {
     return this.#run.network.cut((from, to) => from === this.#name || to === this.#name);
   }
 
-  /** Breaks its connections. It can open new ones. */
+  /** Resets the client's current connections. The client can reconnect. */
   disconnect(): void {
     for (const socket of this.sockets) socket.reset("read", "ECONNRESET");
   }

@@ -1,4 +1,4 @@
-// The promises of watchers: their options, their end, and how soon they resume.
+// Tests the documented guarantees of watchers: their options, how they end, and how soon they resume.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
 import type { WatchedChange, WatchOptions } from "../../../src/client/index.ts";
@@ -26,7 +26,7 @@ describe("a watcher", () => {
         const watchers = cases.map(([options]) => program.client.watch("a", options));
         await Promise.all(watchers.map((watcher) => watcher.ready()));
         const changes = Promise.all(watchers.map(collect));
-        await stage.sleep(5000); // each learns the current revision, which is before one's start
+        await stage.sleep(5000); // each watcher learns the current revision, which is below one startRevision
         if (isBroken) program.disconnect();
         await stage.other.put("a", "2");
         await stage.other.delete("a");

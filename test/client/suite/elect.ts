@@ -1,4 +1,4 @@
-// `client.elect`: when a duty runs, when it must stop, and how the call settles.
+// Tests `client.elect`: when its callback runs, when the callback must stop, and how the call settles.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client, KeyValue, Turn } from "../../../src/client/index.ts";
@@ -37,7 +37,7 @@ export function portableElectTests(start: () => Promise<Backend>): void {
       const before = await holds(client, held);
       await client.delete(`${name}/`, { prefix: true });
       await eventually("the signal is aborted", () => signal.aborted);
-      // No new entry: the next turn waits for the end of this one.
+      // The queue is empty, because elect campaigns again only after this callback has settled.
       if (log.push([before, await holds(client, held), await queueOf(client, name)]) === 1) signal.throwIfAborted();
       return "result";
     });

@@ -1,4 +1,4 @@
-// The errors of calls to a real member. ../calls/ has the cases that need a scripted one.
+// Tests errors from a real member. The cases that need a fake member are in ../calls/.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { op, RpcError } from "../../../src/client/index.ts";

@@ -1,4 +1,4 @@
-// A cluster of three, of which the member in use goes away.
+// Tests failover in a three-member cluster when the connected member crashes or stops.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Testbed, type Transport } from "./testbed.ts";

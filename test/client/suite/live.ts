@@ -109,7 +109,7 @@ export function liveTests(transport: Transport): void {
   test("a listener's error is a warning, and affects neither the map nor other listeners", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    const prefix = `${crypto.randomUUID()}/`; // the suite runs twice, side by side
+    const prefix = `${crypto.randomUUID()}/`; // two runs of the suite may be concurrent
     await using map = await client.live(prefix);
     const warnings: unknown[] = [];
     const note = ({ message, detail }: Error & { detail?: string }): void => {

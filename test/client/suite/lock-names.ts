@@ -1,4 +1,4 @@
-// Locks and elections whose names have data, or other locks, under them. All these tests also run on etcd.
+// Tests locks and elections whose prefix also contains data keys or other locks. All these tests also run on etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, op } from "../../../src/client/index.ts";

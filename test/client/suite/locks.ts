@@ -1,4 +1,4 @@
-// Leases, locks and elections: a program never believes that it holds more than the cluster has granted.
+// Tests leases, locks and elections. A client must never report that it holds a lock or lease that it has lost.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { UnreachableError } from "../../../src/client/errors.ts";
@@ -72,7 +72,7 @@ export function lockTests(transport: Transport): void {
     const waiting = other.lock("name");
     waiting.catch(() => undefined); // awaited below
     await awaitQueueLength(one, 3);
-    const outage = holdAtNextRead(t, testbed, route); // the waiter's, when the key ahead is gone
+    const outage = holdAtNextRead(t, testbed, route); // the waiter's read after its predecessor's key is deleted
     await held.release();
     await outage;
     await assert.rejects(other.get("k"), RpcError);

@@ -1,4 +1,4 @@
-// `client.once`: one run among many callers, and the keys and leases that remain.
+// Tests `client.once`: only one of many callers runs the job, and no extra keys or leases remain.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, type Comparison, op } from "../../../src/client/index.ts";

@@ -1,4 +1,4 @@
-// Puts with a TTL and locks, which take other paths on Keelson than on etcd.
+// Tests puts with a TTL and locks, which use fewer requests on Keelson than on etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compare } from "../../../src/client/index.ts";

@@ -4,12 +4,12 @@ import { Client, type ConnectionOptions } from "../../../src/client/index.ts";
 import type { Member } from "../../../src/db/api/index.ts";
 import { MemoryCluster } from "../../support/memory-host.ts";
 
-/** A cluster for one test, which may have served earlier ones. Disposing of it closes its clients. */
+/** A cluster for one test, possibly shared with earlier tests. Disposing of it closes its clients. */
 export interface Backend extends AsyncDisposable {
   client(): Client;
 }
 
-/** A way from clients to all members of a cluster, on which a test can inject faults. */
+/** A network path from clients to all members of a cluster, on which a test can inject faults. */
 export interface Route extends AsyncDisposable {
   readonly options: Pick<ConnectionOptions, "endpoints" | "dialer">;
   /** Delays all bytes in both directions. Connections can still be opened. */
@@ -19,13 +19,13 @@ export interface Route extends AsyncDisposable {
   cut(): void;
 }
 
-/** The only part that differs between the runs of the suite. */
+/** Creates a route. This is the only part that differs between the runs of the suite. */
 export type Transport = (cluster: MemoryCluster) => Promise<Route>;
 
-/** Disposing of it closes its clients, routes and members. */
+/** An in-process cluster. Disposing of the testbed closes its clients, routes and members. */
 export class Testbed implements AsyncDisposable {
   readonly cluster: MemoryCluster;
-  /** The route of clients that are given no other. */
+  /** The default route for clients. */
   readonly route: Route;
   readonly #transport: Transport;
   readonly #resources = new AsyncDisposableStack();
@@ -47,7 +47,8 @@ export class Testbed implements AsyncDisposable {
   }
 
   /**
-   * The members share the client's event loop, so by default a busy machine doesn't make them look unreachable or hung.
+   * Creates a client. The default timeouts are long, because the members share the client's event loop and could
+   * otherwise appear unreachable on a busy machine.
    */
   client(options: Partial<ConnectionOptions> = {}): Client {
     const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
@@ -55,7 +56,7 @@ export class Testbed implements AsyncDisposable {
   }
 
   /**
-   * Cuts `route` when the first member has applied its next write, before it answers. Returns a function that counts
+   * Cuts `route` when the first member has applied its next write, before it responds. Returns a function that counts
    * the member's writes.
    */
   loseNextWriteAnswer(t: TestContext): () => number {

@@ -17,7 +17,7 @@ export const overTcp: Transport = async ({ members }) => {
   };
 };
 
-/** It opens no port, and its host names are in no DNS. */
+/** A transport over in-memory streams, which uses neither ports nor DNS. */
 export const inMemory: Transport = async (cluster) => {
   const streams: Duplex[] = [];
   let isHeld = false;

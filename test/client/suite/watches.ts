@@ -1,4 +1,4 @@
-// Watches and histories at a real member. ../watch/ has the cases that need a scripted one.
+// Tests watch and history against a real member. The cases that need a fake member are in ../watch/.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { watchMessages } from "../../../src/client/index.ts";

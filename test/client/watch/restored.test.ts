@@ -5,10 +5,13 @@ import { Client, CompactedError, RestoredError } from "../../../src/client/index
 import { eventually } from "../../support/eventually.ts";
 import { FakeMember, type WatchStream } from "../fake-member.ts";
 
-/** What a watch does that has seen revision 25 of cluster 1, and goes on at a member that answers so. */
+/**
+ * Starts a watch at revision 25 of cluster 1, and resumes it on a member that reports the given cluster ID and
+ * revisions. Returns the revision of the first event.
+ */
 async function watchOn(answer: {
   readonly clusterId: bigint;
-  /** As far as this member knows. */
+  /** The member's local revision, which may lag. */
   readonly revision: bigint;
   readonly linearizable: bigint;
 }): Promise<number | undefined> {

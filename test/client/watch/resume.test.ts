@@ -1,4 +1,4 @@
-// Watches across lost connections: each event is delivered exactly once, and each revision whole.
+// Tests watches across lost connections. Each event must be delivered exactly once, and a revision is never split.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -12,7 +12,7 @@ import { FakeMember, type WatchStream } from "../fake-member.ts";
 /** An event of the key k at a revision. */
 const at = (modRevision: bigint) => ({ kv: { key: Buffer.from("k"), modRevision } });
 
-/** A member whose n-th stream is played by the n-th of `plays`; it notes where each began. */
+/** Starts a fake member that handles its nth watch stream with `plays[n]`, and records each start revision. */
 async function memberPlaying(...plays: readonly ((stream: WatchStream) => void)[]) {
   const starts: bigint[] = [];
   const member = await FakeMember.start({
@@ -26,7 +26,7 @@ async function memberPlaying(...plays: readonly ((stream: WatchStream) => void)[
   return { member, starts };
 }
 
-/** The revisions of the first `count` events, in the groups in which they come. */
+/** Returns the revisions of the first `count` events, grouped by response. */
 async function revisions(watcher: Watcher, count: number): Promise<readonly (readonly number[])[]> {
   const groups: number[][] = [];
   for await (const { events } of watcher) {
