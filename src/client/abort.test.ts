@@ -5,7 +5,7 @@ import { LinkedAbort, onAbort } from "./abort.ts";
 
 const listenersOf = (signal: AbortSignal): number => getEventListeners(signal, "abort").length;
 
-test("waiters share one listener, and those that remain are called in order", () => {
+test("onAbort callbacks share one listener, and the remaining callbacks run in order", () => {
   const controller = new AbortController();
   const called: number[] = [];
   const stops = [0, 1, 2].map((waiter) => onAbort(controller.signal, () => called.push(waiter)));
@@ -15,7 +15,7 @@ test("waiters share one listener, and those that remain are called in order", ()
   assert.deepEqual(called, [0, 2]);
 });
 
-test("the listener leaves with the last waiter, and returns with the next one", () => {
+test("onAbort removes its listener with the last callback, and adds it again for a new callback", () => {
   const controller = new AbortController();
   const stop = onAbort(controller.signal, () => assert.fail("it was removed"));
   stop();
@@ -27,7 +27,7 @@ test("the listener leaves with the last waiter, and returns with the next one", 
   assert.equal(calls, 1);
 });
 
-test("a linked signal takes the reason of the first source that aborts, and lets go of the others", () => {
+test("LinkedAbort takes the reason of the first aborted source, and unsubscribes from the others", () => {
   const [one, other] = [new AbortController(), new AbortController()];
   const { signal } = new LinkedAbort([one.signal, undefined, other.signal]);
   other.abort("other");

@@ -105,7 +105,7 @@ export function checkLeniently<T extends object>(method: string, options: T, rul
   }
   if (!options) return;
   warnOnce(
-    `${method}: the argument in the place of the options is ignored`,
+    `${method}: the invalid options argument is ignored`,
     () => `; pass an object { ${namesOf(rules).join(", ")} }`,
   );
 }

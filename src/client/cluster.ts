@@ -51,7 +51,7 @@ export class ClusterCalls {
       kind: "write",
       signal,
     });
-    if (member === undefined) throw new TypeError("the answer to an added member does not name it");
+    if (member === undefined) throw new TypeError("the MemberAdd response does not include the new member");
     return { member: memberOf(member), members: members.map(memberOf) };
   }
 

@@ -13,7 +13,7 @@ async function fullLimiter(slotMsMax = TIMER_MS_MAX) {
   return { limiter, free: () => slot?.[Symbol.dispose]() };
 }
 
-test("a free slot goes to the earliest deadline, and among equal ones to the first arrival", async () => {
+test("ConcurrencyLimiter grants a free slot by earliest deadline, then in arrival order", async () => {
   const { limiter, free } = await fullLimiter();
   const order: string[] = [];
   const waiters = Object.entries({ c: Infinity, d: Infinity, b: 9e8, e: Infinity, a: 2e8 });
@@ -28,7 +28,7 @@ test("a free slot goes to the earliest deadline, and among equal ones to the fir
   assert.deepEqual(order, ["a", "b", "c", "d", "e"]);
 });
 
-test("a waiter that gives up takes no slot, and a slot is freed only once", async () => {
+test("ConcurrencyLimiter skips aborted and expired waiters, and frees a slot only once", async () => {
   const { limiter, free } = await fullLimiter();
   const controller = new AbortController();
   const aborted = limiter.acquire({ ...FOREVER, signals: [controller.signal] });
@@ -42,7 +42,7 @@ test("a waiter that gives up takes no slot, and a slot is freed only once", asyn
   for (const slot of [second, third]) (await slot)?.[Symbol.dispose]();
 });
 
-test("requests that are never answered don't block the others", async () => {
+test("ConcurrencyLimiter reclaims the slot of a request that never completes", async () => {
   const { limiter } = await fullLimiter(1);
   assert.notEqual(await limiter.acquire(FOREVER), undefined);
 });

@@ -37,14 +37,14 @@ const NOT_NEGATIVE = rule("above 0", (value) => Number(value) >= 0);
 export function ttlOf(method: string, options: ClientPutOptions): number | undefined {
   const { ttlSeconds, lease, ignoreLease } = options;
   if (ttlSeconds === undefined || ttlSeconds === null || ttlSeconds === Number.POSITIVE_INFINITY) return undefined;
-  if (lease || isOn(ignoreLease)) return ignoreTtl(method, "beside lease or ignoreLease", "pass only one of them");
+  if (lease || isOn(ignoreLease)) return ignoreTtl(method, "with lease or ignoreLease", "pass only one of them");
   checkValue(method, "ttlSeconds", ttlSeconds, orNone(is.seconds));
   checkValue(method, "ttlSeconds", ttlSeconds, NOT_NEGATIVE);
   // Warn about 0 because it is ambiguous: some stores treat it as "never expires", and others as "expires now".
   if (Number(ttlSeconds) === 0) return ignoreTtl(method, "if it is 0", "the key never expires");
   // Detect `put(key, value, lease)`: a lease object has a `ttlSeconds` property, so it looks like valid options.
   if ("id" in options && typeof options.id === "bigint") {
-    throw new TypeError(`${method}: a lease is an option: put(key, value, { lease })`);
+    throw new TypeError(`${method}: pass the lease as an option: put(key, value, { lease })`);
   }
   return Math.ceil(Number(ttlSeconds));
 }

@@ -88,7 +88,7 @@ async function requestRenewal(
     const response = await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
       stream.once("data", resolve);
       stream.on("error", (error) => reject(error instanceof StreamError ? rpcErrorOf(error) : error));
-      stream.once("end", () => reject(new RpcError("unavailable", "the stream ended without an answer")));
+      stream.once("end", () => reject(new RpcError("unavailable", "the keep-alive stream ended without a response")));
     });
     if (response.TTL <= 0n) throw new RpcError("not-found", etcdTextOf("lease-not-found"));
     return response;

@@ -7,7 +7,7 @@ import { RealDate, useClock } from "./real-time.ts";
 
 const MINUTE_MS = 60_000;
 
-test("on a replaced clock, a dial timeout passes in that clock's time; afterwards the real one is back", async (t) => {
+test("useClock runs the dial timeout on a virtual clock, and restores the real clock afterwards", async (t) => {
   const realDate = Date;
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   {

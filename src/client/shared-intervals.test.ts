@@ -12,7 +12,7 @@ function mockIntervals(t: TestContext) {
   return { running: () => mocks.setInterval.mock.callCount() - mocks.clearInterval.mock.callCount() };
 }
 
-test("each callback runs once per period of its own, until it is stopped", (t) => {
+test("SharedIntervals runs each callback at its own interval until it is stopped", (t) => {
   mockIntervals(t);
   const intervals = new SharedIntervals();
   const calls: string[] = [];
@@ -25,7 +25,7 @@ test("each callback runs once per period of its own, until it is stopped", (t) =
   assert.deepEqual(calls, ["first", "second", "slow", "second"]);
 });
 
-test("a timer serves 256 callbacks, and ends with the last of them", (t) => {
+test("SharedIntervals uses one timer per 256 callbacks, and clears it after the last callback stops", (t) => {
   const { running } = mockIntervals(t);
   const intervals = new SharedIntervals();
   let calls = 0;

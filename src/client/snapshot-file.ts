@@ -93,7 +93,7 @@ export class SnapshotFile {
 
   async #check(): Promise<void> {
     const contentBytes = this.#bytes - HASH_BYTES;
-    if (contentBytes < 0) throw new RpcError("data-loss", `the snapshot is cut short: ${this.#bytes} bytes`);
+    if (contentBytes < 0) throw new RpcError("data-loss", `the snapshot is truncated: ${this.#bytes} bytes`);
     const hash = createHash("sha256");
     const chunk = Buffer.alloc(CHUNK_BYTES);
     const read = async (offset: number, length: number): Promise<Buffer> => {
@@ -103,7 +103,7 @@ export class SnapshotFile {
     for (let offset = 0; offset < contentBytes; offset += CHUNK_BYTES)
       hash.update(await read(offset, Math.min(CHUNK_BYTES, contentBytes - offset)));
     if (!hash.digest().equals(await read(contentBytes, HASH_BYTES)))
-      throw new RpcError("data-loss", "the snapshot is damaged: its hash does not fit; nothing is saved");
+      throw new RpcError("data-loss", "the snapshot is corrupt: its checksum does not match; nothing was saved");
   }
 }
 

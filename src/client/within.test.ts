@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startResponseTimer } from "./within.ts";
 
-test("an answer that is read in the turn of its timeout isn't late", async () => {
+test("a response that arrives in the same event loop iteration as its timeout does not time out", async () => {
   let isLate = false;
   const answered = startResponseTimer(1, () => {
     isLate = true;

@@ -56,32 +56,32 @@ function loseAnswer(nth: number): Disposable {
 }
 
 describe("a key with a time to live", () => {
-  test("takes a fraction, and the text of a number", async () => {
+  test("ttlSeconds accepts a fraction or a numeric string", async () => {
     for (const ttlSeconds of [99.2, "100"]) {
       await js.client.put("session", "v", { ttlSeconds });
       assert.equal(await grantedTtlOf("session"), 100);
     }
   });
 
-  test("leaves no lease if the put is refused", async () => {
+  test("a rejected put with ttlSeconds leaks no lease", async () => {
     const before = await client.leases();
     await assert.rejects(client.put("", "v", { ttlSeconds: 100 }), { message: "etcdserver: key is not provided" });
     await assert.rejects(js.client.put("k", 5, { ttlSeconds: 100 }), TypeError);
     assert.deepEqual(await client.leases(), before);
   });
 
-  test("keeps its lease if the put is indeterminate", async () => {
+  test("an indeterminate put with ttlSeconds keeps its lease", async () => {
     using _ = loseAnswer(1);
     await assert.rejects(client.put("unsure", "v", { ttlSeconds: 100 }), IndeterminateError);
     assert.equal(await grantedTtlOf("unsure"), 100);
   });
 
-  test("isn't what a lease in the place of the options asks for", async () => {
-    await assert.rejects(client.put("k", "v", await client.grantLease(100)), /a lease is an option/);
+  test("put rejects a lease object passed as its options", async () => {
+    await assert.rejects(client.put("k", "v", await client.grantLease(100)), /pass the lease as an option/);
     assert.match(takeWarnings().join(), /"id" is ignored/);
   });
 
-  test("isn't indeterminate if only the grant is, which an older cluster needs", async (t) => {
+  test("a put with ttlSeconds is not indeterminate if only the separate lease grant on an older cluster is", async (t) => {
     t.mock.getter(client.connection.keyLeases, "isLikely", () => false);
     const cancel = new AbortController();
     t.mock.method(served.member, "execute", () => new Promise(() => cancel.abort()), { times: 1 });
@@ -90,9 +90,9 @@ describe("a key with a time to live", () => {
   });
 });
 
-describe("a lock around a function", () => {
+describe("a lock with a callback", () => {
   for (const method of ["lock", "tryLock"]) {
-    test(`${method} takes the options before or after it, and resolves with its result`, async () => {
+    test(`${method} accepts options before or after the callback, and resolves with the callback's result`, async () => {
       const [action, options] = [() => grantedTtlOf("job/"), { ttlSeconds: 77 }];
       assert.equal(await js.client[method]("job", action), 60);
       assert.equal(await js.client[method]("job", undefined, action), 60);
@@ -101,7 +101,7 @@ describe("a lock around a function", () => {
       assert.equal(await client.lockHolder("job"), undefined);
     });
 
-    test(`${method} releases when it throws`, async () => {
+    test(`${method} releases the lock if the callback throws`, async () => {
       await assert.rejects(
         js.client[method]("job", () => assert.fail("its own")),
         { message: "its own" },
@@ -110,11 +110,11 @@ describe("a lock around a function", () => {
     });
   }
 
-  test("tryLock doesn't call it while the lock is held", async () => {
+  test("tryLock does not run the callback while the lock is held", async () => {
     assert.equal(await client.lock("job", () => client.tryLock("job", () => assert.fail("called"))), undefined);
   });
 
-  test("gets a fence, and a signal of the lock's loss", async () => {
+  test("a lock callback receives a fencing condition, and a signal that aborts when the lock is lost", async () => {
     await client.lock("job", async ({ key, signal, revision, held }) => {
       assert.equal(revision, (await client.lockHolder("job"))?.revision);
       assert.equal((await client.txn().when(held).commit()).succeeded, true);
@@ -124,7 +124,7 @@ describe("a lock around a function", () => {
     });
   });
 
-  test("keeps its result if the release fails", async () => {
+  test("lock returns the callback's result even if the release fails", async () => {
     const other = new Client(served.address);
     const closing = (): string => {
       other.close();
@@ -134,8 +134,8 @@ describe("a lock around a function", () => {
   });
 });
 
-describe("what is plainly meant", () => {
-  test("a lease stands for its id", async () => {
+describe("lenient handling of unambiguous arguments", () => {
+  test("a lease object is accepted in place of its ID", async () => {
     const lease = await client.lease(100);
     await client.put("own/1", "", { lease });
     await client.transaction((tx) => tx.put("own/2", "", { lease }));
@@ -151,7 +151,7 @@ describe("what is plainly meant", () => {
     assert.equal((await client.get("own/", { prefix: true })).count, 0);
   });
 
-  test("endpoints may be one string, and timeouts the text of a number", async () => {
+  test("endpoints may be a single string, and timeouts may be numeric strings", async () => {
     const { address } = served;
     const forms = [address, [address], { endpoints: `${address}, ${address}` }, { endpoints: address, tls: false }];
     for (const options of [...forms, { endpoints: address, requestTimeoutMs: "9000" }]) {
@@ -161,7 +161,7 @@ describe("what is plainly meant", () => {
     }
   });
 
-  test("addUser takes the password itself", async () => {
+  test("addUser accepts a password string in place of options", async () => {
     await using own = await serveMember({ limits: { bcryptCost: 4 } });
     await using root = new Client({ endpoints: own.address, credentials: { user: "root", password: "secret" } });
     await root.auth.addUser("root", "secret");
@@ -170,7 +170,7 @@ describe("what is plainly meant", () => {
     assert.deepEqual(await root.auth.users(), ["root"]);
   });
 
-  test("console.log shows keys and values as text, and null is an option that isn't given", async () => {
+  test("console.log shows keys and values as text, and null options are treated as absent", async () => {
     await js.client.put("shown", "hello", { lease: null, ttlSeconds: null, signal: null });
     assert.match(inspect(await js.client.get("shown", { rangeEnd: null })), /keyText: 'shown',\s+text: 'hello'/);
   });
@@ -182,7 +182,7 @@ describe("what is plainly meant", () => {
     await leaders.return();
   });
 
-  test("JavaScript's relations, lists for items, items for lists, and SQL's orders", async () => {
+  test("the client accepts === and !==, arrays or single items in transactions, and the sort order DESC", async () => {
     await client.txn({ do: [op.put("n/1", "1"), op.put("n/2", "2")] }).commit();
     const holds = async (...when: unknown[]) =>
       (
@@ -198,7 +198,7 @@ describe("what is plainly meant", () => {
     assert.equal((await js.client.getKey("n/", { prefix: true, order: "DESC", limit: "1" })).text, "2");
   });
 
-  test("a call without a kind is never repeated", async () => {
+  test("connection.unary without a kind is treated as a write and is not retried", async () => {
     using _ = loseAnswer(1);
     await assert.rejects(
       js.client.connection.unary(KV.method.put, { key: Buffer.from("raw") }, {}),
@@ -208,7 +208,7 @@ describe("what is plainly meant", () => {
   });
 });
 
-describe("what worked in earlier releases still works", () => {
+describe("backward compatibility of untyped calls", () => {
   test("a lease takes precedence over ttlSeconds", async () => {
     await using lease = await client.lease(100);
     const options = { lease: lease.id, ttlSeconds: 5 };
@@ -223,9 +223,9 @@ describe("what worked in earlier releases still works", () => {
     assert.deepEqual(
       takeWarnings().map((warning) => warning.split(";")[0]),
       [
-        "client.put: ttlSeconds is ignored beside lease or ignoreLease",
+        "client.put: ttlSeconds is ignored with lease or ignoreLease",
         'op.put: the unknown option "ttlSeconds" is ignored',
-        "tx.put: ttlSeconds is ignored beside lease or ignoreLease",
+        "tx.put: ttlSeconds is ignored with lease or ignoreLease",
       ],
     );
   });
@@ -238,7 +238,7 @@ describe("what worked in earlier releases still works", () => {
     assert.deepEqual(takeWarnings(), ["client.put: ttlSeconds is ignored if it is 0; the key never expires"]);
   });
 
-  test("methods are callbacks of map and of events", async () => {
+  test("client methods can be passed as Array.map callbacks and event listeners", async () => {
     const keys = ["mapped/1", "mapped/2", "mapped/3"];
     for (const key of keys) await js.client.put(key, key, false);
     const kvs: Untyped[] = await Promise.all(keys.map(js.client.getKey, client));
@@ -255,7 +255,7 @@ describe("what worked in earlier releases still works", () => {
     );
   });
 
-  test("flags are truthy values or words, and false is an option that isn't given", async () => {
+  test("boolean options accept truthy values and words, and false is treated as absent for other options", async () => {
     await js.client.put("flag/1", "old", { lease: false });
     assert.equal((await js.client.put("flag/1", "new", { prevKv: "yes" })).prevKv?.text, "old");
     const none = { limit: false, revision: "", order: false, sortBy: false };
@@ -264,12 +264,12 @@ describe("what worked in earlier releases still works", () => {
     assert.equal((await js.client.delete("flag/1", Object.create({ prevKv: 2 }))).prevKvs.length, 1);
   });
 
-  test("lists are any iterables", async () => {
+  test("transaction lists may be any iterable", async () => {
     const nested = js.op.txn({ do: new Set([op.get("a"), op.get("b")]) });
     assert.equal((await js.client.txn().do(nested).commit()).responses[0].responses.length, 2);
   });
 
-  test("a password is a number or a Buffer", async () => {
+  test("a password may be a number or a Buffer", async () => {
     await using own = await serveMember({ limits: { bcryptCost: 4 } });
     await using root = new JsClient({
       endpoints: own.address,
@@ -281,7 +281,7 @@ describe("what worked in earlier releases still works", () => {
     assert.deepEqual(await root.auth.users(), ["root"]);
   });
 
-  test("a subclass's get serves getKey, but not update and transaction", async () => {
+  test("an overridden Client.get is used by getKey, but not by update or transaction", async () => {
     class Scoped extends Client {
       override get(...[key, options]: Parameters<Client["get"]>) {
         return super.get(`scope/${key}`, options);
@@ -294,12 +294,12 @@ describe("what worked in earlier releases still works", () => {
     assert.equal(await scoped.transaction((tx) => tx.getText("scoped")), undefined);
   });
 
-  test("a program sets `signal` on a lock", async () => {
+  test("an application can assign its own `signal` property to a lock", async () => {
     await using lock = await client.lock("decorated");
     assert.equal(Object.assign(lock, { signal: "own" }).signal, "own");
   });
 
-  test("a signal is a polyfill over EventEmitter", async () => {
+  test("an AbortSignal polyfill based on EventEmitter is accepted", async () => {
     const events = new EventEmitter();
     const signal = {
       aborted: false,
@@ -313,13 +313,13 @@ describe("what worked in earlier releases still works", () => {
   });
 });
 
-test("a refusal after an attempt of unknown outcome is indeterminate", async (t) => {
+test("a rejection after an attempt with an unknown outcome is indeterminate", async (t) => {
   const errors = [new RpcError("unavailable", "etcdserver: leader changed"), new RpcError("permission-denied", "no")];
   t.mock.method(served.member, "execute", () => Promise.reject(errors.shift()), { times: 2 });
   await assert.rejects(client.grantLease(100), { name: "IndeterminateError", code: "permission-denied" });
 });
 
-describe("a mistake fails with one line, and sends nothing", () => {
+describe("an invalid argument fails with a one-line error and sends nothing", () => {
   const endpoints = served.address;
   const nothing = (): void => undefined;
   const mistakes: readonly (readonly [call: () => unknown, message: RegExp])[] = [
@@ -375,7 +375,7 @@ describe("a mistake fails with one line, and sends nothing", () => {
 });
 
 describe("an unknown option", () => {
-  test("is ignored with one warning per method and name", async () => {
+  test("an unknown option is ignored, with one warning per method and option name", async () => {
     for (const value of ["1", "2"]) await js.client.put("plain", value, { ttl: 5 });
     await js.client.lock("job", { ttl: 5 }, () => undefined);
     assert.deepEqual(takeWarnings(), [
@@ -385,7 +385,7 @@ describe("an unknown option", () => {
     assert.equal((await client.getKey("plain"))?.lease, 0n);
   });
 
-  test("gets the nearest right one", async () => {
+  test("the warning for an unknown option suggests the closest valid option", async () => {
     assert.throws(() => new JsClient({ hosts: served.address }), { name: "EndpointError" });
     const nested = { credentials: { username: "u" }, tls: { servername: "m1" } };
     new JsClient({ endpoints: served.address, timeout: 1, connectTimeout: 1, color: 1, ...nested }).close();
@@ -413,7 +413,7 @@ describe("an unknown option", () => {
     );
   });
 
-  test("is noticed by every method", async () => {
+  test("every client method warns about an unknown option", async () => {
     const closed = new Client(served.address);
     closed.close();
     const owners = {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CallQueue } from "./call-queue.ts";
 
-test("each free stream wakes one call: urgent ones first, the others in order, and none that has left", async () => {
+test("CallQueue admits urgent calls first, then the others in order, and skips cancelled calls", async () => {
   const queue = new CallQueue();
   const woken: string[] = [];
   for (const name of ["first", "gone", "second", "urgent", "third"]) {

@@ -10,14 +10,14 @@ const result = () => ({
   },
 });
 
-test("the next try begins as soon as the last one has failed, and the first result wins", async () => {
+test("firstOf starts the next attempt immediately after a failure, and returns the first result", async () => {
   const won = result();
   const tries: Try<typeof won>[] = [() => Promise.reject(new Error("refused")), async () => won];
   assert.equal(await firstOf(tries, { delayMs: 1e9, signal: never }), won);
   assert.equal(won.isDestroyed, false);
 });
 
-test("beside a try that hangs the next one begins after the delay; the one that hangs is aborted, and a late result destroyed", async () => {
+test("firstOf starts another attempt after the delay, aborts the hung attempt, and destroys its late result", async () => {
   const late = result();
   const hanging: Try<typeof late> = (signal) =>
     new Promise((resolve) => signal.addEventListener("abort", () => resolve(late), { once: true }));
@@ -27,7 +27,7 @@ test("beside a try that hangs the next one begins after the delay; the one that 
   assert.deepEqual([won.isDestroyed, late.isDestroyed], [false, true]);
 });
 
-test("when all have failed, or there is no more time, the errors stand at their tries' places", async () => {
+test("firstOf reports errors in attempt order when all attempts fail or the signal aborts", async () => {
   const failing =
     (text: string): Try<ReturnType<typeof result>> =>
     () =>

@@ -7,7 +7,7 @@ import { Client, IndeterminateError } from "../index.ts";
 /** An empty SETTINGS frame: a server's half of the HTTP/2 handshake. */
 const SETTINGS = Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
 
-test("a dialer is asked for each endpoint, without DNS, and its errors are the reasons", async () => {
+test("a custom dialer is called for each endpoint without a DNS lookup, and its errors are reported", async () => {
   await using client = new Client({
     endpoints: ["throws.invalid:1", "https://fails.invalid:2", "ends.invalid:3"],
     dialTimeoutMs: 300,
@@ -26,7 +26,7 @@ test("a dialer is asked for each endpoint, without DNS, and its errors are the r
   });
 });
 
-test("when the server ends a stream that stays half open, the client closes it, and a write on it is indeterminate", async () => {
+test("the client closes a connection that the server half-closed, and a pending write is indeterminate", async () => {
   const stream = new Duplex({
     read: () => undefined,
     write: (bytes: Buffer, _encoding, written) => {
@@ -41,6 +41,6 @@ test("when the server ends a stream that stays half open, the client closes it, 
   await closed;
 });
 
-test("a dialer and the option tls exclude each other", () => {
+test("the dialer and tls options are mutually exclusive", () => {
   assert.throws(() => new Client({ endpoints: ["m1:2379"], tls: {}, dialer: () => duplexPair()[0] }), TypeError);
 });

@@ -5,7 +5,7 @@ import type { CallOutcome } from "../grpc/unary-call.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { sendWithRetries } from "./request.ts";
 
-test("when a pause uses up the time, the error is that of the last try, and no further one is sent", async (t) => {
+test("if the retry backoff exceeds the deadline, a call fails with the last attempt's error", async (t) => {
   let nowMs = 0;
   t.mock.method(performance, "now", () => nowMs);
   let tries = 0;
@@ -28,7 +28,7 @@ test("when a pause uses up the time, the error is that of the last try, and no f
   assert.equal(tries, 2);
 });
 
-test("a write stays indeterminate if a later try is certainly not applied", async (t) => {
+test("a write stays indeterminate even if its retry was definitely not applied", async (t) => {
   let nowMs = 0;
   t.mock.method(performance, "now", () => nowMs);
   const answers = ["etcdserver: request timed out", "etcdserver: no leader"];

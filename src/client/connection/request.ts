@@ -68,7 +68,7 @@ const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context dead
 export const QUEUE_TIMEOUT = "the call timed out in the client's queue and was not sent";
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 /** The outcome of an attempt that the caller's signal aborted. */
-const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
+const CANCELLED: CallOutcome = { type: "lost", reason: "the call was aborted by its signal" };
 
 /**
  * Sends a request, retries it as described above, and resolves with the encoded response. Rejects with the same errors
@@ -293,7 +293,7 @@ function throwIfCancelled(request: Request, indeterminate: IndeterminateError | 
 /** Returns the error for a call whose client is closed or whose signal is aborted, and otherwise undefined. */
 export function cancellation({ closed, signal }: Pick<Request, "closed" | "signal">): RpcError | undefined {
   if (closed.aborted) return closedError(closed);
-  return signal?.aborted === true ? new RpcError("cancelled", "the program gave up waiting for the answer") : undefined;
+  return signal?.aborted === true ? new RpcError("cancelled", "the call was aborted by its signal") : undefined;
 }
 
 /** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */

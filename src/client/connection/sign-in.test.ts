@@ -8,7 +8,7 @@ import { SignIn } from "./sign-in.ts";
 const UNKNOWN = new IndeterminateError("unavailable", "the connection was lost");
 const REFUSAL = Object.assign(new RpcError("unauthenticated", "etcdserver: invalid auth token"), { cause: UNKNOWN });
 
-test("if the new sign-in fails, the write stays indeterminate", async () => {
+test("a write stays indeterminate if reauthentication fails", async () => {
   let signIns = 0;
   const signIn = new SignIn(async () => {
     if (++signIns > 1) throw new RpcError("unavailable", "etcdserver: no leader");
@@ -20,7 +20,7 @@ test("if the new sign-in fails, the write stays indeterminate", async () => {
   );
 });
 
-test("a denial causes a sign-in only if the call had no token, because authentication was off", async () => {
+test("permission denied triggers authentication only if the call had no token because auth was disabled", async () => {
   const denied = new RpcError("permission-denied", "etcdserver: permission denied");
   let signIns = 0;
   const signIn = new SignIn(async () => {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Client } from "../client.ts";
 import { unreached } from "./unreached.ts";
 
-test("a failed connection is classified by the system's code and address, whatever its text", () => {
+test("a connection failure is classified by its error code and address, not by its message", () => {
   const obstacleOf = (cause: object) => unreached("h:1", new Error("ENOTFOUND", { cause })).obstacle;
   assert.equal(obstacleOf({ code: "ECONNREFUSED", address: "127.0.0.2" }), "refused-locally");
   assert.equal(obstacleOf({ code: "ECONNREFUSED", address: "::1" }), "refused-locally");
@@ -16,7 +16,7 @@ test("a failed connection is classified by the system's code and address, whatev
   assert.deepEqual(unreached("h:1"), { endpoint: "h:1", reason: "no connection in time", obstacle: "silent" });
 });
 
-test("each call that has waited for a connection gets the obstacle", async (t) => {
+test("every call waiting for a connection receives the cause of the connection failure", async (t) => {
   const server = createServer((socket) => {
     socket.on("error", () => undefined); // the client may reset the connection
     socket.resume().end("HTTP/1.1 400 Bad Request\r\n\r\n");

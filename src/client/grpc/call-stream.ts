@@ -140,7 +140,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
 
   #failUndecodable(reason: string): void {
     this.#stream.reset();
-    this.#finish({ code: INTERNAL, details: `the answer cannot be read: ${reason}` });
+    this.#finish({ code: INTERNAL, details: `the response cannot be decoded: ${reason}` });
   }
 
   #finish({ code, details }: { readonly code: number; readonly details: string }): void {

@@ -363,7 +363,7 @@ export class Channel {
     if (this.#state === "failed") return;
     const { verdict, againMs } = this.#liveness.judge(performance.now(), this.#owed);
     this.#isSilent = verdict === "silent";
-    if (this.#isSilent) return this.#fail(new Error("the server does not answer"));
+    if (this.#isSilent) return this.#fail(new Error("the server is not responding"));
     if (verdict === "ping") this.#ping();
     this.#scheduleLivenessCheck(againMs);
   }

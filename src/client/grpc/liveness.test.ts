@@ -5,7 +5,7 @@ import { Liveness, type Owed } from "./liveness.ts";
 
 const options = { pingAfterMs: 300, silentAfterMs: 500 };
 
-test("a server that owes an answer is pinged after 300 ms, and silent when nothing comes within 500 ms", () => {
+test("Liveness pings after a response is pending for 300 ms, and reports silence 500 ms later", () => {
   const liveness = new Liveness(options, 0);
   liveness.began(1000);
   assert.deepEqual(liveness.judge(1200, "answers"), { verdict: "fine", againMs: 100 });
@@ -14,7 +14,7 @@ test("a server that owes an answer is pinged after 300 ms, and silent when nothi
   assert.equal(liveness.judge(1800, "answers").verdict, "silent");
 });
 
-test("a slow server is pinged again only when an answer has come, or after 5 s: etcd punishes more", () => {
+test("Liveness pings a slow server again only after a response or 5 s, to obey etcd's keepalive policy", () => {
   const liveness = new Liveness(options, 0);
   assert.equal(liveness.judge(300, "answers").verdict, "ping");
   liveness.received(310, { isAnswer: false });
@@ -24,7 +24,7 @@ test("a slow server is pinged again only when an answer has come, or after 5 s: 
   assert.equal(liveness.judge(5620, "answers").verdict, "ping");
 });
 
-test("watches may be silent: their server is pinged every 6 s, and gets more time", () => {
+test("Liveness pings every 6 s, with a longer timeout, when only watches are open", () => {
   const liveness = new Liveness(options, 0);
   assert.deepEqual(liveness.judge(300, "events"), { verdict: "fine", againMs: 5700 });
   assert.equal(liveness.judge(6000, "events").verdict, "ping");
@@ -32,7 +32,7 @@ test("watches may be silent: their server is pinged every 6 s, and gets more tim
   assert.equal(liveness.judge(8000, "events").verdict, "silent");
 });
 
-test("a new watch beside others is reason for a ping, and their server still gets more time", () => {
+test("Liveness pings early for a new watch, but keeps the longer timeout of existing watches", () => {
   const liveness = new Liveness(options, 0);
   assert.equal(liveness.began(1000, "start"), 300);
   assert.equal(liveness.judge(1300, "events").verdict, "ping");
@@ -40,7 +40,7 @@ test("a new watch beside others is reason for a ping, and their server still get
   assert.equal(liveness.judge(3300, "events").verdict, "silent");
 });
 
-test("a call that follows a ping may cause another, once between two answers", () => {
+test("Liveness allows a new call to trigger one extra ping between two responses", () => {
   const liveness = new Liveness(options, 0);
   assert.equal(liveness.judge(6000, "events").verdict, "ping");
   liveness.received(6000, { isAnswer: false });
@@ -51,7 +51,7 @@ test("a call that follows a ping may cause another, once between two answers", (
   assert.deepEqual(liveness.judge(6800, "answers"), { verdict: "fine", againMs: 4600 });
 });
 
-test("cancelled calls leave their debt: new calls don't postpone the ping or the verdict", () => {
+test("new and cancelled calls do not postpone a liveness ping or its timeout", () => {
   const liveness = new Liveness(options, 0);
   assert.equal(liveness.began(1000), 300);
   assert.equal(liveness.began(1200), 100);
@@ -60,14 +60,14 @@ test("cancelled calls leave their debt: new calls don't postpone the ping or the
   assert.equal(liveness.judge(1800, "nothing").verdict, "silent");
 });
 
-test("a server that owes nothing is not pinged", () => {
+test("Liveness does not ping an idle connection", () => {
   const liveness = new Liveness(options, 0);
   liveness.began(1000);
   liveness.received(1001, { isAnswer: true });
   assert.deepEqual(liveness.judge(60_000, "nothing"), { verdict: "fine", againMs: Number.POSITIVE_INFINITY });
 });
 
-test("a ping that is still unacknowledged is not repeated, and its server gets the usual time", () => {
+test("Liveness does not repeat an unacknowledged ping, and applies the usual timeout", () => {
   const liveness = new Liveness(options, 0);
   assert.ok(liveness.takePing(1000, "nothing"));
   liveness.received(1000, { isAnswer: false, isPingPending: true });
@@ -75,7 +75,7 @@ test("a ping that is still unacknowledged is not repeated, and its server gets t
   assert.equal(liveness.judge(1800, "answers").verdict, "silent");
 });
 
-test("no sequence of calls, cancellations and proofs gets more than one strike from gRPC's keepalive policy", () => {
+test("no sequence of calls, cancellations and probes gets more than one gRPC keepalive strike", () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new Prng(seed);
     const liveness = new Liveness(options, 0);

@@ -71,8 +71,8 @@ export class StatusReader {
     if (end.type === "refused") return { type: "unsent", reason: "the server refused the stream" };
     if (end.type === "reset") return { type: "lost", reason: `the server reset the stream (HTTP/2 error ${end.code})` };
     if (end.type === "lost") return { type: "lost", reason: "the connection was lost" };
-    if (this.#httpStatus === "200") return { type: "lost", reason: "the answer ended without a status" };
-    const details = `the answer came from no gRPC server: HTTP status ${this.#httpStatus}`;
+    if (this.#httpStatus === "200") return { type: "lost", reason: "the response ended without a status" };
+    const details = `the response is not from a gRPC server: HTTP status ${this.#httpStatus}`;
     return { type: "status", code: CODE_BY_HTTP_STATUS[this.#httpStatus] ?? UNKNOWN, details };
   }
 }

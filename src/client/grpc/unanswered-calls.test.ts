@@ -12,18 +12,18 @@ function verdicts(...events: readonly (number | readonly [sentMs: number, endedM
   });
 }
 
-test("the waiting times of consecutive calls add up, and the pauses between them don't", () => {
+test("UnansweredCalls sums the wait times of consecutive calls, excluding the gaps between them", () => {
   assert.deepEqual(verdicts([0, 200], [5000, 5200], [9000, 9100]), [false, false, true]);
 });
 
-test("calls that wait side by side count once", () => {
+test("UnansweredCalls counts the wait time of concurrent calls once", () => {
   assert.deepEqual(verdicts([0, 200], [0, 200], [0, 200], [200, 400], [200, 400]), Array(5).fill(false));
 });
 
-test("one slow batch of calls is not enough", () => {
+test("UnansweredCalls does not trigger on a single slow batch of calls", () => {
   assert.deepEqual(verdicts([0, 3000], [10, 3000], [3000, 3001]), [false, false, true]);
 });
 
-test("only the time since the last answer counts", () => {
+test("UnansweredCalls counts only the time since the last response", () => {
   assert.deepEqual(verdicts([0, 400], 900, [400, 1000], [1000, 1300]), [false, false, false]);
 });

@@ -49,7 +49,7 @@ export class UnaryCall implements ResponseListener {
     const failure = this.#status.failure(end);
     if (failure !== undefined) this.#finished(failure);
     else if (this.#message !== undefined) this.#finished(this.#message);
-    else this.#finished({ type: "lost", reason: `the answer is ${this.#isUnreadable ? "compressed" : "empty"}` });
+    else this.#finished({ type: "lost", reason: `the response is ${this.#isUnreadable ? "compressed" : "empty"}` });
   }
 
   /** Does nothing, because a unary call has no more data to send when its output has drained. */

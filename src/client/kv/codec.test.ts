@@ -28,7 +28,7 @@ function assertSame<S extends DescMessage>(schema: S, bytes: Uint8Array, init: M
 
 const long = "k".repeat(300);
 
-test("requests are written as the library writes them, whatever is left out", () => {
+test("the KV codec encodes requests like the protobuf library, with and without optional fields", () => {
   const puts = [
     toPutRequest("", "", {}),
     toPutRequest(long, "v", { lease: 2n ** 62n + 5n, prevKv: true, ignoreLease: true }),
@@ -69,7 +69,7 @@ const kv = {
   lease: 2n ** 62n,
 };
 
-test("answers are read as the library reads them", () => {
+test("the KV codec decodes responses like the protobuf library", () => {
   const put = create(PutResponseSchema, { header, prevKv: kv });
   const kvs = [create(PutResponseSchema, { prevKv: kv }).prevKv, create(PutResponseSchema, { prevKv: {} }).prevKv];
   const expected = kvs.map((one) => one && new KeyValue(one));
@@ -109,7 +109,7 @@ test("answers are read as the library reads them", () => {
   assert.equal(read.responses[0]?.header.revision, 9);
 });
 
-test("an answer that is no message is an error of the call", () => {
+test("the KV codec reports a malformed response as an internal RpcError", () => {
   assert.throws(
     () => decodePutResponse(Buffer.from([10, 200])),
     (error) => error instanceof RpcError && error.code === "internal",

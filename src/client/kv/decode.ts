@@ -14,7 +14,7 @@ function decoder<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => 
       return read(new MessageReader(bytes));
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
-      throw new RpcError("internal", `the answer cannot be read: ${error.message}`);
+      throw new RpcError("internal", `the response cannot be decoded: ${error.message}`);
     }
   };
 }
@@ -93,7 +93,7 @@ function readOperation(reader: MessageReader): OperationResult {
   if (field === 2) return { type: "put", ...decodePutResponse(reader.bytes()) };
   if (field === 3) return { type: "delete", ...decodeDeleteResponse(reader.bytes()) };
   if (field === 4) return { type: "txn", ...decodeTxnResponse(reader.bytes()) };
-  throw new RpcError("internal", "the answer cannot be read: an operation's answer without an operation");
+  throw new RpcError("internal", "the response cannot be decoded: a transaction result has no known operation type");
 }
 
 function readKeyValue(bytes: Uint8Array): KeyValue {

@@ -177,7 +177,7 @@ export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
   const { rangeEnd } = selection;
   const hasEnd = rangeEnd !== undefined && rangeEnd !== null;
   const selectorCount = [prefix, fromKey, hasEnd].filter(Boolean).length;
-  if (selectorCount > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
+  if (selectorCount > 1) throw new TypeError("prefix, fromKey and rangeEnd are mutually exclusive");
   const begin = toBytes(key);
   if (hasEnd) return { key: begin, rangeEnd: toBytes(rangeEnd) };
   if (!prefix && !fromKey) return { key: begin, rangeEnd: NO_BYTES };

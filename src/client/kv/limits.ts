@@ -26,7 +26,7 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
   if (name === "nested-too-deeply") return nestedTooDeeply(`${measure(txn).levels} levels`);
   if (name === "request-too-large" || name === "message-too-large") {
     const limit = "the members' --max-request-bytes (default: 1572864)";
-    return withAdvice(error, `it has ${bytes} bytes; write less at once, or raise ${limit}`);
+    return withAdvice(error, `the request has ${bytes} bytes; write less at once, or raise ${limit}`);
   }
   if (name !== "too-many-operations") return error;
   const { levels, operations } = measure(txn);

@@ -15,7 +15,7 @@ const TTL_SECONDS = 15;
  */
 export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: LockOptions): Promise<T> {
   checkValue("client.elect", "the name", name, is.bytes);
-  checkValue("client.elect", "the duty", duty, is.callback);
+  checkValue("client.elect", "the callback", duty, is.callback);
   checkOptions("client.elect", options, LOCK_OPTIONS);
   const { signal } = options;
   const ttlSeconds = options.ttlSeconds ?? TTL_SECONDS;

@@ -22,7 +22,7 @@ function stage() {
   return { time, queues, join, pass, [Symbol.dispose]: () => clock[Symbol.dispose]() };
 }
 
-test("in an outage, each call fails at its own timeout, and unsent ones as not applied", async () => {
+test("during an outage, each call in a key queue fails at its own timeout, and unsent calls fail definitively", async () => {
   using staged = stage();
   const { time, join, pass } = staged;
   const hang = (turn: QueueTurn) =>
@@ -44,7 +44,7 @@ test("in an outage, each call fails at its own timeout, and unsent ones as not a
   ]);
 });
 
-test("a queue completes while it gets answers, even if they are refusals", async () => {
+test("a key queue does not time out while it receives responses, including rejections", async () => {
   using staged = stage();
   const { queues, join, pass } = staged;
   const slow = (at: number) => (turn: QueueTurn) =>
@@ -60,7 +60,7 @@ test("a queue completes while it gets answers, even if they are refusals", async
   assert.equal(queues.has("k"), false);
 });
 
-test("the time between an answer and the next request never counts, also if a call is cancelled meanwhile", async () => {
+test("a key queue's timeout excludes the time between requests, even if a call is cancelled meanwhile", async () => {
   using staged = stage();
   const { join, pass } = staged;
   const cancel = new AbortController();
@@ -97,7 +97,7 @@ test("a call that is cancelled while it waits doesn't block its queue", async ()
   assert.equal(queues.has("k"), false);
 });
 
-test("shared turns are limited per key and per client, but every key makes progress", async () => {
+test("concurrent calls in key queues are limited per key and per client, but every key makes progress", async () => {
   using staged = stage();
   const started: number[] = [];
   const calls = Array.from({ length: 12 * 150 }, (_, at) => {

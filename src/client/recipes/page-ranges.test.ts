@@ -29,7 +29,7 @@ function readAll(keys: readonly string[], { prefix = "", limit = 16, narrow = tr
   return { requests, countedPerKey: counted / read.length, pages: Math.max(1, Math.ceil(read.length / limit)) };
 }
 
-test("the ranges cover every key once, and take one request per page unless they are narrowed", () => {
+test("PageRanges covers every key once, with one request per page unless ranges are narrowed", () => {
   for (let seed = 0; seed < 100; seed++) {
     const random = new Prng(seed);
     const text = (from: number, to: number) =>

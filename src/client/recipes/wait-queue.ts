@@ -167,7 +167,7 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
   const [read, page] = responses.filter((response) => response.type === "get");
   const own = read?.kvs[0];
   if (own === undefined || page === undefined)
-    throw new RpcError("internal", "a transaction answered without its operation's answer");
+    throw new RpcError("internal", "the transaction response is missing the result of a read");
   const entry = { key, lease: lease.id, revision: own.createRevision, header };
   const position = page.more ? undefined : positionIn(keys, entry, { ...page, header });
   return { entry, page: { ...page, header }, position, search: cheapestSearch(keys, own, page) };
@@ -248,7 +248,7 @@ async function readPosition(wait: Wait, remaining: Position["remaining"]): Promi
   if (found !== undefined) return found;
   const { contenders, header } = await scanQueue(wait);
   const position = positionIn(keys, entry, { kvs: contenders, more: false, header });
-  assert(position !== undefined, "a whole queue shows the place of each entry");
+  assert(position !== undefined, "a complete queue listing determines the entry's position");
   return { ...position, remaining: contenders.filter(({ createRevision }) => createRevision <= entry.revision) };
 }
 
@@ -278,7 +278,7 @@ async function readNewest(wait: Wait, remaining: Position["remaining"]): Promise
  */
 function positionIn(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Position | undefined {
   const own = kvs.find(({ createRevision }) => createRevision === entry.revision);
-  if (own === undefined) throw new RpcError("not-found", "the lease ended while waiting for the turn");
+  if (own === undefined) throw new RpcError("not-found", "the lease expired or its key was deleted while waiting for the lock or leadership");
   const older = kvs.filter(({ key, createRevision }) => createRevision < entry.revision && keys.endsInId(key));
   // If the entry's own key lacks its lease, then either the listing omits leases or a put has detached the lease. The
   // position is then known only if the key was never overwritten and no older key could be a contender.

@@ -35,8 +35,8 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
 
 function handshakeProblem(message: string, attempt: Attempt): string | undefined {
   if (/disconnected before secure TLS/.test(message)) return explainClose(attempt);
-  if (/wrong version number|packet length too long/.test(message)) return "the server speaks no TLS; use http://";
-  if (/alert protocol version|unsupported protocol/.test(message)) return "the server has no TLS 1.2 or newer";
+  if (/wrong version number|packet length too long/.test(message)) return "the server does not use TLS; use http://";
+  if (/alert protocol version|unsupported protocol/.test(message)) return "the server does not support TLS 1.2 or newer";
   if (/cert not for signing/.test(message))
     return "the server's certificate lacks the key usage digitalSignature; reissue it with that usage, or allow TLS 1.3";
   if (/no application protocol/.test(message)) return NOT_HTTP2;
@@ -48,8 +48,8 @@ function handshakeProblem(message: string, attempt: Attempt): string | undefined
 
 function explainClose({ isSecure, isEncrypted, hasCertificate }: Attempt): string {
   const what = "the server closed the connection";
-  if (!isSecure) return `${what}; if it speaks TLS, use https://`;
-  if (!isEncrypted) return `${what} during the TLS handshake; if it speaks no TLS, use http://`;
+  if (!isSecure) return `${what}; if it requires TLS, use https://`;
+  if (!isEncrypted) return `${what} during the TLS handshake; if it does not use TLS, use http://`;
   if (!hasCertificate) return `${what} after the TLS handshake; it may require ${CLIENT_CERTIFICATE}`;
   return `${what} after the TLS handshake; it may have rejected the client certificate`;
 }

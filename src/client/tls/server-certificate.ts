@@ -25,7 +25,7 @@ const OTHER_CA =
 const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: "has expired; renew it",
   CERT_NOT_YET_VALID: "is not valid yet; compare the clocks of both machines",
-  INVALID_PURPOSE: "is not one for servers",
+  INVALID_PURPOSE: "is not valid for server authentication",
   CERT_SIGNATURE_FAILURE: UNKNOWN_CA,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_CA,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,

@@ -33,12 +33,12 @@ async function call(trusted: string, answer = (socket: TLSSocket): void => void 
   return String(outcome);
 }
 
-test("a server can't renegotiate, which would replace its certificate unchecked", async () => {
+test("the client rejects TLS renegotiation, which could replace the server certificate without verification", async () => {
   const outcome = await call(ca.cert, (socket) => void socket.renegotiate({}, () => socket.end("renegotiated")));
   assert.notEqual(outcome, "renegotiated");
 });
 
-test("a CA that its file marks as rejected for servers is not trusted", async () => {
+test("a CA whose PEM trust settings reject server authentication is not trusted", async () => {
   const rejectedFor = (use: string): string =>
     pem("TRUSTED CERTIFICATE", Buffer.concat([ca.der, sequence(value(0xa0, oid(use)))]));
   const [servers, mail] = [rejectedFor("1.3.6.1.5.5.7.3.1"), rejectedFor("1.3.6.1.5.5.7.3.4")];
@@ -47,7 +47,7 @@ test("a CA that its file marks as rejected for servers is not trusted", async ()
   assert.equal(await call(mail), "hello");
 });
 
-test("an incomplete block among the CAs is ignored with a warning", async (t) => {
+test("an incomplete PEM block in tls.ca is ignored with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   assert.equal(await call(ca.cert + ca.cert.slice(0, 99)), "hello");
   assert.match(

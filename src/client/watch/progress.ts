@@ -24,7 +24,7 @@ export function hasReliableProgress(version: string): boolean {
 export class NoProgressError extends RpcError {
   /** `server` describes the server in the error message, for example "etcd 3.4.23". */
   constructor(server: string) {
-    super("unimplemented", `${server} doesn't tell when a history is complete`);
+    super("unimplemented", `${server} cannot report when a watch has delivered the complete history`);
   }
 }
 

@@ -177,7 +177,7 @@ function filtersOf(without: WatchOptions["without"]): WatchCreateRequest_FilterT
 }
 
 function eventOf({ type, kv, prevKv }: EventMessage): WatchEvent {
-  if (kv === undefined) throw new TypeError("an event without a key");
+  if (kv === undefined) throw new TypeError("the server sent a watch event without a key");
   return {
     type: type === Event_EventType.DELETE ? "delete" : "put",
     kv: new KeyValue(kv),

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Client, RpcError } from "../../../src/client/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
 
-test("a sign-in that is refused with too many requests is retried", async (t) => {
+test("the client retries authentication after a too-many-requests error", async (t) => {
   const outcomes: string[] = [];
   await using served = await serveMember({
     limits: { bcryptCost: 4 },

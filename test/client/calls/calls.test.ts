@@ -45,7 +45,7 @@ test("when no endpoint can be reached, a write was certainly not applied", async
   assert.match(error.message, new RegExp(`no endpoint can be reached; ${endpoint}: connect ECONNREFUSED`));
 });
 
-test("an endpoint that is no gRPC server is named as such, though the last search for one had no time to end", async () => {
+test("a non-gRPC endpoint is reported as such, even if the last connection attempt timed out", async () => {
   const server = http.createServer((_request, response) => response.end());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
@@ -54,7 +54,7 @@ test("an endpoint that is no gRPC server is named as such, though the last searc
   server.close();
 });
 
-test("times may be as long as a program likes, and need not be whole", async () => {
+test("client timeouts may be infinite, very large or fractional", async () => {
   await using member = await FakeMember.start({ put: () => ({ header }) });
   for (const timeMs of [Number.POSITIVE_INFINITY, 2 ** 40, 1500.5]) {
     await using client = new Client({ endpoints: [member.endpoint], dialTimeoutMs: timeMs, requestTimeoutMs: timeMs });
@@ -63,7 +63,7 @@ test("times may be as long as a program likes, and need not be whole", async () 
 });
 
 for (const fate of ["break the connection", "silence"] as const) {
-  test(`a write that was sent and met ${fate} is indeterminate, and is not sent again`, async () => {
+  test(`a write without a response is indeterminate and is not retried (fault: ${fate})`, async () => {
     await using member = await FakeMember.start({ put: () => fate, range: () => ({ header }) });
     await using other = await FakeMember.start({ put: () => ({ header }) });
     await using client = new Client({ endpoints: [member.endpoint, other.endpoint], requestTimeoutMs: 1000 });
@@ -74,7 +74,7 @@ for (const fate of ["break the connection", "silence"] as const) {
     assert.equal((await client.put("k", "v")).header.revision, 7, "the next call goes to the other member");
   });
 
-  test(`a read that met ${fate} is retried at the next endpoint`, async () => {
+  test(`a read without a response is retried at the next endpoint (fault: ${fate})`, async () => {
     await using member = await FakeMember.start({ range: () => fate });
     await using other = await FakeMember.start({ range: () => ({ header, count: 1n }) });
     await using client = new Client({ endpoints: [member.endpoint, other.endpoint], requestTimeoutMs: 6000 });
@@ -93,7 +93,7 @@ for (const text of ["etcdserver: request timed out", "etcdserver: leader changed
   });
 }
 
-test("the wall clock may be set back while a call waits", async (t) => {
+test("the dial timeout is unaffected when the wall clock is set back", async (t) => {
   const { now } = Date;
   let setBackMs = 0;
   t.mock.method(Date, "now", () => now() - setBackMs);
@@ -103,7 +103,7 @@ test("the wall clock may be set back while a call waits", async (t) => {
   assert.equal((await call).code, "unavailable");
 });
 
-test('"no leader" is sent before anything is proposed: the write is sent again', async () => {
+test('a write is retried after "no leader", because nothing was proposed', async () => {
   const answers = [unavailable("etcdserver: no leader"), unavailable("etcdserver: no leader"), { header }];
   await using member = await FakeMember.start({ put: () => answers.shift() ?? "silence" });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -111,7 +111,7 @@ test('"no leader" is sent before anything is proposed: the write is sent again',
   assert.equal(member.calls.put, 3);
 });
 
-test('"unhealthy cluster" is sent before anything is proposed: a certain refusal, in spite of its code', async () => {
+test('"unhealthy cluster" is a definite rejection of a write, despite its UNAVAILABLE code', async () => {
   await using member = await FakeMember.start({ put: () => unavailable("etcdserver: unhealthy cluster") });
   await using client = new Client({ endpoints: [member.endpoint] });
   const error = await rejection(client.put("k", "v"));
@@ -124,7 +124,7 @@ for (const { code, details } of [
   { code: status.UNAVAILABLE, details: "etcdserver: rpc not supported for learner" },
   { code: status.FAILED_PRECONDITION, details: "etcdserver: rpc not supported for learner" }, // etcd 3.6
 ]) {
-  test(`a member that says "${details}" (${status[code]}) is left for another one`, async () => {
+  test(`the client fails over after "${details}" (${status[code]})`, async () => {
     await using member = await FakeMember.start({ range: () => ({ code, details }) });
     await using other = await FakeMember.start({ range: () => ({ header }), put: () => ({ header }) });
     await using client = new Client({ endpoints: [member.endpoint, other.endpoint] });
@@ -134,7 +134,7 @@ for (const { code, details } of [
   });
 }
 
-test("a member without a leader is the reason, not that the other one cannot be reached", async () => {
+test("a call reports one member's no-leader error in preference to other unreachable endpoints", async () => {
   const noLeader = { code: status.UNAVAILABLE, details: "etcdserver: no leader" };
   await using member = await FakeMember.start({ put: () => noLeader });
   await using silent = await Cable.to(member.endpoint);
@@ -146,7 +146,7 @@ test("a member without a leader is the reason, not that the other one cannot be 
   assert.deepEqual([error.code, error.message], ["unavailable", noLeader.details]);
 });
 
-test("a learner's refusal is final when the client has no other endpoint", async () => {
+test("a learner's rejection is not retried if the client has no other endpoint", async () => {
   const refusal = { code: status.UNAVAILABLE, details: "etcdserver: rpc not supported for learner" };
   await using member = await FakeMember.start({ range: () => refusal });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -154,7 +154,7 @@ test("a learner's refusal is final when the client has no other endpoint", async
   assert.deepEqual([error.message, member.calls.range], [refusal.details, 1]);
 });
 
-test("a refusal is final, with its code and etcd's text", async () => {
+test("a rejected write is not retried, and keeps etcd's error code and message", async () => {
   const refusal = { code: status.RESOURCE_EXHAUSTED, details: "etcdserver: mvcc: database space exceeded" };
   await using member = await FakeMember.start({ put: () => refusal });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -179,7 +179,7 @@ test("a cancelled write is indeterminate; a cancelled read is only cancelled", a
   assert.equal((await read).code, "cancelled");
 });
 
-test("a lease is renewed at another endpoint, and lost when no member knows it", async () => {
+test("lease renewal fails over to another endpoint, and the lease is lost if it no longer exists", async () => {
   await using deaf = await FakeMember.start({ keepAlive: () => "silence" });
   let renewals = 0;
   const keepAlive = () => {
@@ -202,7 +202,7 @@ test("a lease is lost one TTL after its request, even if a renewal is in flight"
   assert.ok(deaf.calls.keepAlive <= 1, "the first renewal was not waited for");
 });
 
-test("a lease is revoked again when the outcome is unknown: a released lock must not stay", async () => {
+test("a lease revocation with an unknown outcome is retried, so that its lock is released", async () => {
   const answers = [unavailable("etcdserver: request timed out"), { header }];
   await using member = await FakeMember.start({ revoke: () => answers.shift() ?? "silence" });
   await using client = new Client({ endpoints: [member.endpoint] });

@@ -45,12 +45,12 @@ testOnStage("every method that takes a range selects the same keys", async ({ ot
   }
 });
 
-testOnStage("getKey reads the past, and a member's own copy", async (stage) => {
+testOnStage("getKey supports reads at an earlier revision and serializable reads", async (stage) => {
   const { other: client, member } = stage;
   const { header } = await client.put("k", "old");
   await client.put("k", "new");
   assert.equal((await client.getKey("k", { revision: header.revision }))?.text, "old");
-  member.linearize = () => assert.fail("it asks the leader");
+  member.linearize = () => assert.fail("a serializable read contacted the leader");
   assert.equal((await client.getKey("k", { serializable: true }))?.text, "new");
 });
 

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Client, CompactedError, IndeterminateError, RestoredError, Watch } from "../../../src/client/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
 
-test("the name of an error narrows a union with CompactedError", () => {
+test("error.name narrows a union type that includes CompactedError", () => {
   const resumeAt = (error: CompactedError | IndeterminateError): number =>
     error.name === "IndeterminateError" ? 0 : error.compactRevision;
   const errors = [
@@ -15,7 +15,7 @@ test("the name of an error narrows a union with CompactedError", () => {
   assert.deepEqual(errors.map(resumeAt), [0, 7, 3]);
 });
 
-test("a stream names its endpoint as the program gave it", async () => {
+test("a duplex stream reports its endpoint exactly as it was configured", async () => {
   await using served = await serveMember();
   const given = `http://${served.address}`;
   await using client = new Client({ endpoints: [given] });

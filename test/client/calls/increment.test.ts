@@ -42,7 +42,7 @@ test("each increment is one request, with its own revision and event", async (t)
   );
 });
 
-test("a later increment leaves its key in the first window", async () => {
+test("a later increment keeps the key's original TTL", async () => {
   await using testbed = await start();
   const client = testbed.client();
   await client.increment("n", { ttlSeconds: 500 });
@@ -50,7 +50,7 @@ test("a later increment leaves its key in the first window", async () => {
   assert.equal((await client.leaseTime((await client.getKey("n"))?.lease ?? 0n)).grantedTtlSeconds, 500);
 });
 
-test("increments are in flight together, but wait for the client's update of their key", async (t) => {
+test("increments run concurrently, but wait for the same client's pending update of the key", async (t) => {
   await using testbed = await start();
   const client = testbed.client();
   await client.increment("n");
@@ -82,7 +82,7 @@ test("an increment needs permission to read and to write its key", async () => {
   assert.equal(await as("readwrite").increment("n", { ttlSeconds: 60 }), 1);
 });
 
-test("an increment whose answer is lost isn't sent again", async (t) => {
+test("an increment whose response is lost is not retried", async (t) => {
   await using testbed = await start();
   const client = testbed.client();
   testbed.loseNextWriteAnswer(t);
@@ -90,7 +90,7 @@ test("an increment whose answer is lost isn't sent again", async (t) => {
   assert.equal((await client.getKey("n"))?.text, "1");
 });
 
-test("without the command, increments are updates, in their order", async (t) => {
+test("without the Increment RPC, increments fall back to updates and keep their order", async (t) => {
   await using testbed = await start();
   const refusals = [
     new RpcError("unimplemented", "unknown service"),
@@ -103,7 +103,7 @@ test("without the command, increments are updates, in their order", async (t) =>
   }
 });
 
-test("if an ordinary lease's time can't be read, the error doesn't deny that the increment has counted", async (t) => {
+test("increment with withExpiry is indeterminate if the write succeeds but the lease TTL cannot be read", async (t) => {
   await using testbed = await start();
   const client = testbed.client();
   await client.put("n", "1", { lease: await client.grantLease(60) });
@@ -112,7 +112,7 @@ test("if an ordinary lease's time can't be read, the error doesn't deny that the
   assert.equal((await client.getKey("n"))?.text, "2");
 });
 
-test("in an outage, queued calls fail without a timeout each, and are never applied", async (t) => {
+test("during an outage, queued updates and increments share one timeout and are never applied", async (t) => {
   await using testbed = await start();
   const client = testbed.client({ requestTimeoutMs: 200 });
   const requests = spyOn(t, client);

@@ -8,7 +8,7 @@ import { Cable } from "../../support/cable.ts";
 import { serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
-test("a lease is renewed over a new connection when nothing passes on the old one any more", async () => {
+test("a lease is renewed over a new connection if the old connection silently drops traffic", async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   await using client = new Client({ endpoints: [cable.endpoint] });
@@ -18,7 +18,7 @@ test("a lease is renewed over a new connection when nothing passes on the old on
   assert.equal(lease.lost.aborted, false);
 });
 
-test("a lease of years is renewed: no timer is set to more than it can hold", async () => {
+test("a lease with a TTL of many years is renewed without a timer overflow", async () => {
   const ttlSeconds = 9_000_000_000;
   await using member = await FakeMember.start({ keepAlive: () => ({ ID: 5n, TTL: BigInt(ttlSeconds) }) });
   const connection = new Connection({ endpoints: [member.endpoint], requestTimeoutMs: Number.POSITIVE_INFINITY });

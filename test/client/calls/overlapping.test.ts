@@ -23,7 +23,7 @@ test("overlapping reads of a transaction see one revision, and no increment is l
   assert.equal((await client.getKey("a"))?.text, "101");
 });
 
-test("a read in flight ignores a later write, and is checked even if the function hasn't awaited it", async (t) => {
+test("a transaction's pending read ignores its later write, and is validated even if it is not awaited", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const [client, other] = [testbed.client(), testbed.client()];
   afterFirstRead(t, client, () => other.put("k", "theirs"));
@@ -35,7 +35,7 @@ test("a read in flight ignores a later write, and is checked even if the functio
   assert.deepEqual(await Promise.all(reads), ["theirs", "ours"]);
 });
 
-test("a refused first read fails alone; an outage fails the reads that wait for it, which can be repeated", async (t) => {
+test("a transaction's rejected first read fails alone, but an outage fails all waiting reads until retried", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   await client.put("k", "v");
@@ -49,7 +49,7 @@ test("a refused first read fails alone; an outage fails the reads that wait for 
   assert.deepEqual(await readTwice(["absent", "k"]), ["unavailable", "unavailable", undefined, "v"]);
 });
 
-test("a compacted read repeats the function whatever that does with the error; another's error doesn't", async () => {
+test("a transaction is retried after a compacted tx read, even if caught, but not after other compacted reads", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   await client.put("n", "10");
@@ -68,7 +68,7 @@ test("a compacted read repeats the function whatever that does with the error; a
   );
 });
 
-test("a compacted read also repeats a function that catches the error and writes nothing", async () => {
+test("a read-only transaction is retried after a compacted read, even if it catches the error", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   await client.put("n", "10");
@@ -81,7 +81,7 @@ test("a compacted read also repeats a function that catches the error and writes
   assert.equal(read, "10");
 });
 
-test("each transaction with late writes causes one warning, and they aren't applied", async (t) => {
+test("writes after a transaction has finished are not applied, and cause one warning per transaction", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const { mock } = t.mock.method(process, "emitWarning", () => {});
@@ -96,7 +96,7 @@ test("each transaction with late writes causes one warning, and they aren't appl
   assert.equal((await client.get("", { prefix: true })).count, 0);
 });
 
-test("overlapping steps of a watcher keep their order, and a second loop causes a warning", async (t) => {
+test("concurrent next() calls on a watcher keep their order, and a second loop causes a warning", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const { mock } = t.mock.method(process, "emitWarning", () => {});
@@ -114,7 +114,7 @@ test("overlapping steps of a watcher keep their order, and a second loop causes 
   assert.match(String(mock.calls[0]?.arguments[0]), /two loops iterate over one watcher/);
 });
 
-test("one client wins a lock and a job once, however many of its calls overlap", async () => {
+test("concurrent tryLock and once calls of one client succeed only once", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const thrice = <T>(call: () => Promise<T>) => Promise.all([call(), call(), call()]);
@@ -128,7 +128,7 @@ test("one client wins a lock and a job once, however many of its calls overlap",
   }
 });
 
-test("overlapping calls share a sign-in: each failure names its own call, and a refused token is replaced once", async () => {
+test("concurrent calls share one authentication, report their own errors, and refresh a rejected token once", async () => {
   await using testbed = await Testbed.start(inMemory);
   const { auth } = testbed.client();
   await auth.addUser("root", "secret");

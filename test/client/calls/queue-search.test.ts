@@ -41,7 +41,7 @@ const DATA: readonly Key[] = [
 const CROWDS = ["-0/", "00", "1/", "1a-", "25", "data/", "ffff"];
 
 for (const omitsLeases of [false, true]) {
-  test(`the holder is the oldest contender among any keys${omitsLeases ? ", also if listings omit leases" : ""}`, async (t) => {
+  test(`the lock holder is the oldest contender among unrelated keys${omitsLeases ? ", even if listings omit leases" : ""}`, async (t) => {
     await using testbed = await Testbed.start(inMemory);
     const client = testbed.client();
     if (omitsLeases) omitLeases(t, client);
@@ -64,7 +64,7 @@ for (const omitsLeases of [false, true]) {
   });
 }
 
-test("a free lock takes one call beside some data, and a search skips a folder", async (t) => {
+test("a free lock with few data keys takes one request, and the contender search skips nested prefixes", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const { mock } = t.mock.method(client.connection, "request");
@@ -79,7 +79,7 @@ test("a free lock takes one call beside some data, and a search skips a folder",
   assert.equal(await callsOfLock(), 3);
 });
 
-test("a search starts again if its revision is compacted, at any of its calls", async (t) => {
+test("the contender search restarts if its revision is compacted before any of its requests", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const [client, other] = [testbed.client(), testbed.client()];
   await putKeys(client, crowd("0", 40));
@@ -93,7 +93,7 @@ test("a search starts again if its revision is compacted, at any of its calls", 
   for (callsLeft of [2, 3, 4, 5]) assert.equal((await client.lockHolder("n"))?.revision, revision);
 });
 
-test("a long queue among data is served in order, one at a time, while waiters in its middle give up", async () => {
+test("a long lock queue mixed with data keys keeps its order when waiters in the middle cancel", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   await putKeys(client, crowd("0", 40));

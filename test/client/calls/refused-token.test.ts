@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Client, RpcError } from "../../../src/client/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
 
-test("a grant recognizes its own lease after a new sign-in", async (t) => {
+test("a retried lease grant recognizes its own lease after reauthentication", async (t) => {
   await using served = await serveMember({ limits: { bcryptCost: 4 } });
   await using client = new Client({ endpoints: [served.address], credentials: { user: "root", password: "secret" } });
   await client.auth.addUser("root", { password: "secret" });

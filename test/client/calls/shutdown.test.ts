@@ -7,7 +7,7 @@ import { inMemory } from "../suite/transports.ts";
 
 for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
   for (const how of ["cancelled", "closed"]) {
-    test(`once, ${how} at any of its calls: the key exists exactly if the job ran (keepSeconds ${keepSeconds})`, async (t) => {
+    test(`once records its key if and only if the job ran, when ${how} at any request (keepSeconds ${keepSeconds})`, async (t) => {
       await using testbed = await Testbed.start(inMemory);
       const other = testbed.client();
       for (const ifInterrupted of ["skip", "rerun"] as const) {
@@ -36,7 +36,7 @@ for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
   }
 }
 
-test("a cancelled once gives up the record of its job after the request timeout", async () => {
+test("a cancelled once stops trying to record its job after the request timeout", async () => {
   await using testbed = await Testbed.start(inMemory);
   const [client, cancel] = [testbed.client(), new AbortController()];
   const job = (): void => {
@@ -48,7 +48,7 @@ test("a cancelled once gives up the record of its job after the request timeout"
   testbed.route.release();
 });
 
-test("closing completes a release that has begun, and removes a waiter, also for a user with a password", async () => {
+test("closing an authenticated client completes a pending lock release and removes its waiter", async () => {
   await using testbed = await Testbed.start(inMemory);
   const { auth } = testbed.client();
   await auth.addUser("root", "secret");

@@ -23,7 +23,7 @@ for (const [when, then, otherwise] of [
   });
 }
 
-testOnStage("two names for one list are rejected only if their items differ", async ({ other: client }) => {
+testOnStage("txn rejects two aliases for the same list only if their items differ", async ({ other: client }) => {
   const exists = () => [compare.version("k", ">", 0)];
   const conflicts: object[] = [
     { when: [], if: exists() },

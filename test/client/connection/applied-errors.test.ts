@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 import { Client } from "../../../src/client/index.ts";
 import { FakeMember } from "../fake-member.ts";
 
-test("a write whose answer is too large isn't reported as refused, and is sent once", async () => {
+test("a write whose response is too large is indeterminate and is not retried", async () => {
   const message = "the request was carried out, but the answer is too large";
   await using member = await FakeMember.start({ put: () => ({ code: status.RESOURCE_EXHAUSTED, details: message }) });
   await using client = new Client({ endpoints: [member.endpoint] });

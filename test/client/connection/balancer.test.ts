@@ -56,7 +56,7 @@ test("while no member has a leader, many calls cause at most four connections pe
 });
 
 for (const resets of [true, false]) {
-  test(`the first writes after a freeze succeed, though the balancer ${resets ? "resets" : "ignores"} the old connection`, async (t) => {
+  test(`the first writes after a process freeze succeed if the load balancer ${resets ? "resets" : "ignores"} the old connection`, async (t) => {
     const freeze = freezer(t, 1000);
     await using served = await serveMember();
     await using balancer = await Cable.to(served.address);
@@ -69,7 +69,7 @@ for (const resets of [true, false]) {
   });
 }
 
-test("an event that was sent before the freeze and read after it proves nothing", async (t) => {
+test("a watch event that was buffered during a process freeze does not prove that the connection is alive", async (t) => {
   const freeze = freezer(t);
   await using served = await serveMember();
   await using balancer = await Cable.to(served.address);
@@ -85,7 +85,7 @@ test("an event that was sent before the freeze and read after it proves nothing"
   await client.put("k", "after");
 });
 
-test("a quiet connection that is alive costs all writes one ping, and a busy one none", async (t) => {
+test("writes on an idle connection share one liveness ping, and a busy connection needs no ping", async (t) => {
   const freeze = freezer(t);
   await using served = await serveMember();
   await using balancer = await Cable.to(served.address);
@@ -102,7 +102,7 @@ test("a quiet connection that is alive costs all writes one ping, and a busy one
   assert.deepEqual([pings, balancer.connections], [1, 1]);
 });
 
-test("a quiet connection that etcd's policy forbids to ping is replaced", async (t) => {
+test("an idle connection is replaced if etcd's keepalive policy forbids another ping", async (t) => {
   const freeze = freezer(t);
   await using member = await FakeMember.start({ range: () => "silence", put: () => ({ header: { revision: 2n } }) });
   await using balancer = await Cable.to(member.endpoint);
@@ -119,7 +119,7 @@ test("a quiet connection that etcd's policy forbids to ping is replaced", async 
   assert.equal(balancer.connections, 2);
 });
 
-test("a write that is cancelled or closed while it waits for the proof was not sent", async (t) => {
+test("a write that is cancelled or closed while it waits for a liveness ping is reported as unsent", async (t) => {
   const freeze = freezer(t);
   await using served = await serveMember();
   await using balancer = await Cable.to(served.address);

@@ -38,7 +38,7 @@ async function mute() {
   };
 }
 
-test("a program that does not close its client ends when it waits for nothing", { timeout: 30_000 }, async () => {
+test("an idle client that is not closed does not keep its process alive", { timeout: 30_000 }, async () => {
   await using served = await serveMember();
   const program = `
     import { Client } from ${JSON.stringify(import.meta.resolve("../../../src/client/index.ts"))};
@@ -54,7 +54,7 @@ test("a program that does not close its client ends when it waits for nothing", 
   assert.deepEqual(await once(child, "exit"), [0, null]);
 });
 
-test("close() ends also the calls at a member that was left before", async () => {
+test("close() also fails calls that are pending at a member that the client has switched away from", async () => {
   await using served = await serveMember();
   await using hanging = await Cable.to(served.address);
   await using client = new Client({ endpoints: [hanging.endpoint, served.address] });
@@ -68,7 +68,7 @@ test("close() ends also the calls at a member that was left before", async () =>
   assert.ok(performance.now() - closedMs < 1000);
 });
 
-test("a write that ends with its client is reset before the connection is closed", async () => {
+test("closing a client sends RST_STREAM for a pending write before closing the connection", async () => {
   await using server = await mute();
   const client = new Client({ endpoints: [server.endpoint] });
   const write = client.put("k", "v").catch((error: unknown) => error);
@@ -77,7 +77,7 @@ test("a write that ends with its client is reset before the connection is closed
   assert.ok((await server.frames()).includes(RESET));
 });
 
-test("so is the last write at a member that was left, when its time is over", async () => {
+test("a write that times out at an unresponsive member is reset before its connection is closed", async () => {
   await using server = await mute();
   await using client = new Client({ endpoints: [server.endpoint], requestTimeoutMs: 1200 });
   await assert.rejects(client.put("k", "v"), IndeterminateError);

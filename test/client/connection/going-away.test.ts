@@ -63,7 +63,7 @@ async function putAll(client: Client): Promise<readonly string[]> {
   return (await Promise.all(workers)).flat();
 }
 
-test("connections that a server ends with GOAWAY: no write fails, and each is carried out once", async () => {
+test("when a server closes connections with GOAWAY, every write succeeds and is applied once", async () => {
   await using member = await NodeMember.start({
     answered: (session, values) => {
       if (values % 15 === 0) session?.close();
@@ -75,7 +75,7 @@ test("connections that a server ends with GOAWAY: no write fails, and each is ca
   assert.ok(member.sessions > 5, `${member.sessions} connections`);
 });
 
-test("streams that a server refuses are sent again, on the same connection", async () => {
+test("a call is retried on the same connection after REFUSED_STREAM", async () => {
   let streams = 0;
   await using member = await NodeMember.start({ isRefused: () => ++streams % 3 === 0 });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -84,7 +84,7 @@ test("streams that a server refuses are sent again, on the same connection", asy
   assert.equal(member.sessions, 1);
 });
 
-test("a call that is refused many times doesn't spend its time in ever longer pauses", async () => {
+test("a call that gets REFUSED_STREAM many times does not time out in exponential backoff", async () => {
   let streams = 0;
   await using member = await NodeMember.start({ isRefused: () => ++streams <= 30 });
   await using client = new Client({ endpoints: [member.endpoint] });

@@ -8,7 +8,7 @@ import { FakeMember } from "../fake-member.ts";
 
 const withoutCode = (text: string) => ({ code: status.UNKNOWN, details: `etcdserver: ${text}` });
 
-test("a write that may have been applied is indeterminate and is sent once, also with the code UNKNOWN", async () => {
+test("a write that may have been applied is indeterminate and is sent once, even with the code UNKNOWN", async () => {
   const texts = [
     "request timed out",
     "request timed out, possibly due to previous leader failure",
@@ -26,7 +26,7 @@ test("a write that may have been applied is indeterminate and is sent once, also
   }
 });
 
-test("a read is retried after a timeout with the code UNKNOWN, and a refusal gets its code back", async () => {
+test("with the gRPC proxy's code UNKNOWN, a timed-out read is retried and a rejection gets etcd's code", async () => {
   const texts = ["request timed out", "leader changed", "permission denied"];
   await using proxy = await FakeMember.start({ range: () => withoutCode(texts.shift() ?? "") });
   await using client = new Client({ endpoints: [proxy.endpoint] });
@@ -46,7 +46,7 @@ test("a watch that the proxy cancels during an outage is retried", async () => {
   await assert.rejects(client.watch("k").ready(), { code: "permission-denied" });
 });
 
-test("a header that the proxy makes up for a shared watch isn't taken for a restored cluster", async () => {
+test("the gRPC proxy's synthetic header for a shared watch is not mistaken for a restored cluster", async () => {
   // Revision 12 is the one that the watcher asks for; the cluster is at 11.
   const created = [{ clusterId: 7n, revision: 11n }, { revision: 12n }, { clusterId: 7n, revision: 11n }];
   await using proxy = await FakeMember.start({
@@ -62,8 +62,8 @@ test("a header that the proxy makes up for a shared watch isn't taken for a rest
 });
 
 for (const [revisions, message] of [
-  [[2n, 3n, 5n], /^the gRPC proxy doesn't tell .* revision 4 is missing; connect directly/],
-  [[2n, 3n], /^the gRPC proxy doesn't tell .* revision 5 didn't arrive in time; connect directly/],
+  [[2n, 3n, 5n], /^the gRPC proxy cannot report .* revision 4 is missing; connect directly/],
+  [[2n, 3n], /^the gRPC proxy cannot report .* revision 5 didn't arrive in time; connect directly/],
 ] as const) {
   test(`a history up to revision 5 fails if the proxy delivers only ${revisions}`, async () => {
     const header = { clusterId: 7n, revision: 5n };
@@ -79,7 +79,7 @@ for (const [revisions, message] of [
   });
 }
 
-test("a watcher that the proxy never creates fails in the time of a request", async () => {
+test("a watch that the gRPC proxy never creates fails after the request timeout", async () => {
   await using proxy = await FakeMember.start({});
   await using client = new Client({ endpoints: [proxy.endpoint], requestTimeoutMs: 1000 });
   const message = `${proxy.endpoint} didn't create the watcher in time`;

@@ -35,7 +35,7 @@ async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOp
   return client;
 }
 
-test("a program whose first endpoint hangs uses the second one", async () => {
+test("a client whose first endpoint hangs connects to the second endpoint", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   ways.cables[0].hold();
@@ -45,7 +45,7 @@ test("a program whose first endpoint hangs uses the second one", async () => {
   while (ways.cables[0].open > 0) await new Promise((resolve) => setImmediate(resolve)); // wait until it is closed
 });
 
-test("the member in use hangs: reads go on elsewhere, and a write in flight keeps waiting for its answer", async () => {
+test("when the current member hangs, reads fail over and an in-flight write keeps waiting for its response", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -71,7 +71,7 @@ async function untilAnswered(call: () => Promise<unknown>, failuresMax: number):
   }
 }
 
-describe("a member is left although every call ends before its silence could be judged", { concurrency: true }, () => {
+describe("failover when every call is aborted before the liveness timeout", { concurrency: true }, () => {
   const calls: Readonly<Record<string, (client: Client) => Promise<unknown>>> = {
     "reads with a signal": (client) => client.get("k", { signal: AbortSignal.timeout(200) }),
     "writes with a signal": (client) => client.put("k", "v", { signal: AbortSignal.timeout(200) }),
@@ -79,7 +79,7 @@ describe("a member is left although every call ends before its silence could be 
       connection.unary(KV.method.range, { key: Buffer.from("k") }, { kind: "read", timeoutMs: 200 }),
   };
   for (const [name, call] of Object.entries(calls)) {
-    test(`${name}, at a member that hangs`, async () => {
+    test(`${name} fail over from a hung member`, async () => {
       await using served = await serveMember();
       await using ways = await twoWays(served);
       await using client = await atFirst(ways);
@@ -87,7 +87,7 @@ describe("a member is left although every call ends before its silence could be 
       await untilAnswered(() => call(client), 50);
     });
 
-    test(`${name}, at a member that answers only pings`, async () => {
+    test(`${name} fail over from a member that responds only to pings`, async () => {
       await using deaf = await FakeMember.start({ range: () => "silence", put: () => "silence" });
       await using served = await serveMember();
       await using client = new Client({ endpoints: [deaf.endpoint, served.address] });
@@ -95,7 +95,7 @@ describe("a member is left although every call ends before its silence could be 
     });
   }
 
-  test("a single call, after which the program is idle", { timeout: 30_000 }, async () => {
+  test("a single aborted call triggers failover, even if the client is then idle", { timeout: 30_000 }, async () => {
     await using served = await serveMember();
     await using ways = await twoWays(served);
     const closed = Promise.withResolvers<void>();
@@ -109,7 +109,7 @@ describe("a member is left although every call ends before its silence could be 
   });
 });
 
-test("a watch at a member that hangs goes on at another one, and loses nothing", async () => {
+test("a watch fails over from a hung member without losing events", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -128,7 +128,7 @@ test("a watch at a member that hangs goes on at another one, and loses nothing",
   }
 });
 
-test("a new watch is reason to ping a connection, as a call is", async (t) => {
+test("creating a watch starts a liveness check, as a unary call does", async (t) => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -142,14 +142,14 @@ test("a new watch is reason to ping a connection, as a call is", async (t) => {
   );
 });
 
-test("a watch leaves a member that answers only pings", async () => {
+test("a watch fails over from a member that responds only to pings", async () => {
   await using deaf = await FakeMember.start({});
   await using served = await serveMember();
   await using client = new Client({ endpoints: [deaf.endpoint, served.address], requestTimeoutMs: 4000 });
   await client.watch("k").ready();
 });
 
-test("a read whose answer is arriving is not repeated at another member when half of its time has passed", async () => {
+test("a read is not retried at another member after half its timeout if its response is already arriving", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   const accepted = Promise.withResolvers<net.Socket>();
@@ -167,7 +167,7 @@ test("a read whose answer is arriving is not repeated at another member when hal
   assert.equal(ways.cables[1].connections, 0);
 });
 
-test("a signal ends a call that waits for the sign-in, and nothing was sent", { timeout: 30_000 }, async () => {
+test("a signal cancels a call that is waiting for authentication, and the call is not sent", { timeout: 30_000 }, async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   cable.hold();
@@ -185,7 +185,7 @@ test("a signal ends a call that waits for the sign-in, and nothing was sent", { 
   ]);
 });
 
-test("refusals, cancelled calls, and closed watches are no reason to leave a member", async () => {
+test("rejected calls, cancelled calls and closed watches do not cause a failover", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -221,7 +221,7 @@ test("a cancelled write is reset: a hung member that hasn't read it doesn't appl
   assert.equal(served.member.watchable.store.revision, 3);
 });
 
-test("a watch that is closed while it connects ends, and leaves nothing behind", async () => {
+test("closing a watch while it connects ends its iteration and rejects ready()", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   for (const cable of ways.cables) cable.hold();
@@ -236,7 +236,7 @@ test("a watch that is closed while it connects ends, and leaves nothing behind",
   await assert.rejects(isReady, { code: "cancelled" });
 });
 
-test("a client with more calls than a connection may have opens another one", async () => {
+test("the client opens more connections when it reaches the stream limit", async () => {
   await using served = await serveMember({ streamsMax: 3 });
   await using ways = await twoWays(served);
   await using client = new Client({ endpoints: [ways.endpoints[0] ?? ""] });

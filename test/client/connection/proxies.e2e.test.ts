@@ -76,7 +76,7 @@ describe("the client behind a proxy", { skip: skipWithout("nginx", "haproxy") },
 
   for (const name of ["nginx", "haproxy"] as const) {
     // nginx allows 128 streams on a connection, and closes a connection after 1,000 calls.
-    test(`${name}: each of a new client's 500 concurrent writers puts three times, and a watch sees every put once`, async () => {
+    test(`${name}: a watch sees every put of 500 concurrent writers exactly once`, async () => {
       await using stack = new AsyncDisposableStack();
       const client = await clientBehind(name, cluster, stack);
       const watcher = client.watch(`${name}/`, { prefix: true, startRevision: 1 });

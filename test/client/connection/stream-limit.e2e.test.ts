@@ -58,14 +58,14 @@ const loads: Readonly<Record<string, (client: Client, at: number) => Promise<unk
 };
 
 for (const [name, call] of Object.entries(loads)) {
-  test(`${name} stay within the limit, on a new client and on a connected one`, async () => {
+  test(`${name} stay within the HTTP/2 stream limit, on both a new and a connected client`, async () => {
     await using setup = await limited();
     for (const _ of ["new", "connected"]) await Promise.all(times(95, (at) => call(setup.client, at)));
     assert.equal(setup.seen.streamsMax, STREAMS_MAX);
   });
 }
 
-test("when the server accepts no further connection, calls take turns on the one that there is", async () => {
+test("calls queue for streams on the existing connection if the server accepts no more connections", async () => {
   await using setup = await limited();
   setup.cable.connectionsMax = 1;
   await Promise.all(times(500, (at) => setup.client.put(`k${at}`, "v")));
@@ -96,7 +96,7 @@ test("a lease renewal overtakes the calls that wait for a stream", async () => {
   await Promise.all(puts);
 });
 
-test("a history that takes the last stream of its connection ends", { timeout: 30_000 }, async () => {
+test("history completes even if it uses the last free stream of its connection", { timeout: 30_000 }, async () => {
   await using setup = await limited();
   const { client } = setup;
   for (const key of ["k", "other"]) await client.put(key, "v");
@@ -104,7 +104,7 @@ test("a history that takes the last stream of its connection ends", { timeout: 3
   assert.equal((await collect(client.history("k"))).length, 1);
 });
 
-test("a call gets a free stream, though the calls that were woken for it have given up", async () => {
+test("a queued call gets a free stream if the calls ahead of it are cancelled", async () => {
   await using setup = await limited();
   const { client, cable } = setup;
   cable.connectionsMax = 1;
@@ -116,7 +116,7 @@ test("a call gets a free stream, though the calls that were woken for it have gi
   await Promise.all([cancelled, last]);
 });
 
-test("the last requests of a closing client are spread over its connections, though all of them were full", async () => {
+test("a closing client spreads its cleanup requests over connections that were all at the stream limit", async () => {
   await using setup = await limited();
   const { client, served, seen } = setup;
   await Promise.all(times(2 * STREAMS_MAX, () => client.watch("k").ready()));
@@ -130,7 +130,7 @@ test("the last requests of a closing client are spread over its connections, tho
   assert.equal(seen.streamsMax, STREAMS_MAX);
 });
 
-test("a server that allows no streams is named as the cause", async (t) => {
+test("the client reports a server that allows no streams", async (t) => {
   const server = http2.createServer({ settings: { maxConcurrentStreams: 0 } });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close());

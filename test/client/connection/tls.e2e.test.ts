@@ -46,7 +46,7 @@ async function put(endpoint: string, options?: TlsOptions): Promise<string> {
   }
 }
 
-test("the client shows its certificate; without a scheme, the option `tls` decides", async () => {
+test("the client presents its certificate, and the tls option enables TLS for endpoints without a scheme", async () => {
   await using server = await start();
   const port = server.endpoint.split(":")[1];
   for (const endpoint of [`https://127.0.0.1:${port}`, `https://localhost:${port}`, `127.0.0.1:${port}`]) {
@@ -57,7 +57,7 @@ test("the client shows its certificate; without a scheme, the option `tls` decid
   assert.equal(await put(`http://${plain.endpoint}`, { ca, ...alice }), "OK");
 });
 
-test("a server's certificate must come from a known authority and hold for its name, unless the client says otherwise", async () => {
+test("the client verifies the server certificate's CA and host name, unless insecureSkipVerify is set", async () => {
   await using server = await start(member, { isMutual: false });
   const endpoint = `https://${server.endpoint}`;
   const unknown =
@@ -80,7 +80,7 @@ test("an intermediate authority is trusted without its root, as in etcdctl", asy
   assert.equal(await put(`https://${server.endpoint}`, { ca: intermediate.ca }), "OK");
 });
 
-test("a common name is no host name; a wildcard and an IPv6 address are matched as in etcdctl", async () => {
+test("host name verification ignores the common name, and matches wildcards and IPv6 addresses like etcdctl", async () => {
   const root = issueCa("root");
   const call = async (hosts: readonly string[], serverName: string): Promise<string> => {
     await using server = await start(issueLeaf("localhost", { hosts }, root), { isMutual: false });
@@ -92,7 +92,7 @@ test("a common name is no host name; a wildcard and an IPv6 address are matched 
   assert.match(await call(["a\n\u001b[2J"], "b"), /^the server's certificate is for a\\n\\u001b\[2J, not for b;/);
 });
 
-test("the last CA of a bundle is trusted, however the files were saved", async () => {
+test("the last CA of a bundle is trusted in every PEM formatting style", async () => {
   await using server = await start();
   for (const { name, join } of PEM_STYLES) {
     const options = { ca: join([stranger.cert, ca]), cert: join([alice.cert]), key: join([alice.key]) };
@@ -100,7 +100,7 @@ test("the last CA of a bundle is trusted, however the files were saved", async (
   }
 });
 
-test("expired certificates, and those of clients, are no servers' certificates", async () => {
+test("the client rejects a server certificate that has expired or is only for clients", async () => {
   const expired = await issueCertificate(authority, { name: "m1", hosts: ["127.0.0.1"], days: 0 });
   await using old = await start(expired, { isMutual: false });
   assert.equal(await put(`https://${old.endpoint}`, { ca }), "the server's certificate has expired; renew it");
@@ -108,7 +108,7 @@ test("expired certificates, and those of clients, are no servers' certificates",
   assert.equal(await put(`https://${client.endpoint}`, { ca }), "the server's certificate is not one for servers");
 });
 
-test("a client without a certificate, or with one of another authority, is told what the server wants", async () => {
+test("the client explains a missing or untrusted client certificate", async () => {
   await using server = await start();
   const endpoint = `https://${server.endpoint}`;
   assert.equal(
@@ -118,23 +118,23 @@ test("a client without a certificate, or with one of another authority, is told 
   assert.match(await put(endpoint, { ca, ...stranger }), /it may have rejected the client certificate$/);
 });
 
-test("TLS to a server without it, and the reverse, name the other scheme", async () => {
+test("a mismatch between TLS and plaintext suggests the other URL scheme", async () => {
   await using secure = await start();
-  assert.match(await put(`http://${secure.endpoint}`), /; if it speaks TLS, use https:\/\/$/);
+  assert.match(await put(`http://${secure.endpoint}`), /; if it requires TLS, use https:\/\/$/);
   await using plain = await FakeMember.start({});
-  assert.match(await put(`https://${plain.endpoint}`, { ca }), /speaks no TLS[;,] use http:\/\/$/);
+  assert.match(await put(`https://${plain.endpoint}`, { ca }), /does not use TLS[;,] use http:\/\/$/);
 });
 
-test("TLS 1.2 is the oldest version", async () => {
+test("the client requires TLS 1.2 or newer", async () => {
   const old = { minVersion: "TLSv1", maxVersion: "TLSv1.1", ciphers: "DEFAULT@SECLEVEL=0" } as const;
   const server = tls.createServer({ ...member, ...old });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  assert.equal(await put(`https://127.0.0.1:${port}`, { ca }), "the server has no TLS 1.2 or newer");
+  assert.equal(await put(`https://127.0.0.1:${port}`, { ca }), "the server does not support TLS 1.2 or newer");
   server.close();
 });
 
-test("renewed files are used for the next connection; while one is half written, the old ones are", async () => {
+test("the client reloads certificate files for each connection, and ignores a partially written file", async () => {
   const [certFile, keyFile] = [path.join(directory, "client.crt"), path.join(directory, "client.key")];
   const write = ({ cert, key }: CertifiedKey): void => {
     writeFileSync(certFile, cert);
@@ -166,7 +166,7 @@ for (const [name, options, message] of [
     { ca: { file: "/nowhere/ca.crt" } },
     /^tls\.ca: ENOENT: no such file or directory, open '\/nowhere\/ca\.crt'$/,
   ],
-  ["a certificate without its key", { cert: alice.cert }, /^tls\.cert: it needs its private key, too$/],
+  ["a certificate without its key", { cert: alice.cert }, /^tls\.cert: the matching private key is also required$/],
   [
     "the key of another certificate",
     { cert: alice.cert, key: member.key },
@@ -177,9 +177,9 @@ for (const [name, options, message] of [
     { cert: alice.cert, key: alice.cert },
     /^tls\.key: the text has no private key in PEM format$/,
   ],
-  ["a damaged authority", { ca: ca.replace(/\nMII.{20}/, "\nMIIB") }, /^tls\.ca: the text has a damaged certificate$/],
+  ["a corrupt CA certificate", { ca: ca.replace(/\nMII.{20}/, "\nMIIB") }, /^tls\.ca: the text has a damaged certificate$/],
 ] as const) {
-  test(`refused when the client is created: ${name}`, () => {
+  test(`the Client constructor rejects TLS options with ${name}`, () => {
     const create = (): Client => new Client({ endpoints: ["https://127.0.0.1:1"], tls: options });
     assert.throws(create, (error) => error instanceof TlsOptionsError && message.test(error.message));
   });

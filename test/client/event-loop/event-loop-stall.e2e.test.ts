@@ -26,7 +26,7 @@ function stallEventLoop(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-test("an answer that arrived during a stall counts, though its timeout has passed, and its member stays in use", async () => {
+test("a response that arrives during an event loop stall causes neither a timeout nor a failover", async () => {
   await using member = await memberInThread();
   const { counts, port } = member;
   // Use two names for one member, because a client with a single endpoint never fails over.
@@ -43,7 +43,7 @@ test("an answer that arrived during a stall counts, though its timeout has passe
   assert.equal(counts[0], connections);
 });
 
-test("a program that stalls for longer than the dial timeout still finds a member", async () => {
+test("the client still connects after an event loop stall that exceeds the dial timeout", async () => {
   await using member = await memberInThread();
   await using client = new Client({ endpoints: [`127.0.0.1:${member.port}`], dialTimeoutMs: 2000 });
   const read = client.get("k");

@@ -40,7 +40,7 @@ function dueLease(client: Client, { id, ttlSeconds }: { readonly id: bigint; rea
   return new KeptLease(client.connection, { id, ttlSeconds, askedMs: performance.now() - ttlSeconds * 400 });
 }
 
-test("waiters of every kind share one listener on the program's signal, and one on the client's", async (t) => {
+test("all kinds of pending calls share one listener on the caller's signal, and one on the client's", async (t) => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
@@ -66,10 +66,10 @@ test("waiters of every kind share one listener on the program's signal, and one 
   for (const kind of kinds) await Promise.all(times(4, kind));
   await Promise.all(changed);
   assert.equal(longest(), 1);
-  assert.equal(getEventListeners(signal, "abort").length, 0, "nothing stays on the program's signal");
+  assert.equal(getEventListeners(signal, "abort").length, 0, "no listener remains on the caller's signal");
 });
 
-test("one signal ends all watchers, also those that wait to be created", async () => {
+test("one signal closes all watchers, including those that are waiting to be created", async () => {
   await using served = await serveMember();
   await using client = new Client({ endpoints: [served.address], ...LONG_TIMEOUTS });
   const end = new AbortController();
@@ -80,7 +80,7 @@ test("one signal ends all watchers, also those that wait to be created", async (
   await client.watch("k").ready();
 });
 
-test("a renewal overtakes watchers that resume, and each of them gets its event", async (t) => {
+test("a lease renewal overtakes resuming watchers, and every watcher still gets its event", async (t) => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
@@ -108,7 +108,7 @@ test("a renewal overtakes watchers that resume, and each of them gets its event"
   assert.deepEqual(new Set((await changes).map(({ value }) => value?.events[0]?.kv.text)), new Set(["v"]));
 });
 
-test("of many leases that are due, the one that expires first overtakes the others", async (t) => {
+test("when many leases are due for renewal, the lease that expires first has priority", async (t) => {
   await using served = await serveMember();
   await using client = new Client({ endpoints: [served.address], ...LONG_TIMEOUTS });
   await client.get("k"); // connected, so that no renewal waits for that
@@ -125,7 +125,7 @@ test("of many leases that are due, the one that expires first overtakes the othe
   assert.ok(renewed.indexOf(-1n) < MANY, "it was renewed last");
 });
 
-test("a renewal that waits behind calls on its connection is also sent on a second one", async () => {
+test("a lease renewal that is stuck behind other calls is also sent on a second connection", async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   const options = { ...LONG_TIMEOUTS, dialKeepAliveTimeMs: 20, dialKeepAliveTimeoutMs: 120_000 };
@@ -139,7 +139,7 @@ test("a renewal that waits behind calls on its connection is also sent on a seco
   assert.equal(cable.connections, 2);
 });
 
-test("the watchers of a lost connection notice the loss over several turns of the event loop", async () => {
+test("the watchers of a lost connection are notified over several event loop iterations", async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
@@ -150,6 +150,6 @@ test("the watchers of a lost connection notice the loss over several turns of th
   for (const messages of watches) void messages.next();
   cable.cut();
   while (losses === 0) await nextTurn();
-  assert.ok(losses < MANY, "all in one turn");
+  assert.ok(losses < MANY, "all watchers were notified in one iteration");
   while (losses < MANY) await nextTurn();
 });

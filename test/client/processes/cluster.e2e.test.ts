@@ -34,7 +34,7 @@ function testsWith(product: Product): void {
     };
   });
 
-  test("watchers live through the death of each member in turn: every event once, in order", async () => {
+  test("a watcher gets every event once and in order while each member is killed in turn", async () => {
     await using writer = new Client({ endpoints: [...cluster.endpoints.split(",")].reverse() });
     await using watcher = client.watch("storm/", { prefix: true });
     await watcher.ready();
@@ -84,7 +84,7 @@ function testsWith(product: Product): void {
     for (const key of told) assert.ok(key === "storm/last" || acknowledged.has(key) || uncertain.has(key), key);
   });
 
-  test("a cluster that restarts as a whole: calls, watches, leases and waits for locks go on", async () => {
+  test("calls, watches, leases and lock waiters survive a restart of the whole cluster", async () => {
     await using watcher = client.watch("restart");
     await watcher.ready();
     await using lease = await client.lease(300); // the restart may be slow on a busy machine

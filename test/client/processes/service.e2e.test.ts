@@ -98,7 +98,7 @@ async function hang(cluster: Cluster): Promise<Record<"leader" | "other" | "hung
   return { leader: calls[0], other: calls[1], hung: calls[2].slice(begun) };
 }
 
-test("while a member hangs, no call fails at another one, nor in its own client once that has left it", async (t) => {
+test("a hung follower causes no failed calls at other members, or in its own client after failover", async (t) => {
   const cluster = await Cluster.start({ product: "keelson", size: 3 });
   try {
     for (;;) {

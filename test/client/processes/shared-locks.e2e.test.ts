@@ -36,7 +36,7 @@ for (const product of PRODUCTS) {
     after(() => cluster?.stop());
 
     for (const { name, skip, acquire } of RIVALS) {
-      test(`${name} waits for our lock, and ours for it`, { skip }, async () => {
+      test(`${name} and client.lock wait for each other`, { skip }, async () => {
         await using client = new Client({ endpoints: cluster.endpoints });
         const awaitKeys = (count: number) =>
           eventually(
@@ -84,7 +84,7 @@ for (const product of PRODUCTS) {
       );
     });
 
-    test("keelson lock doesn't wait for data", async () => {
+    test("keelson lock ignores data keys under the lock's prefix", async () => {
       await using client = new Client({ endpoints: cluster.endpoints });
       await client.put("users/1/address", "data");
       const { stdout } = await runKeelson(["lock", "--endpoints", cluster.endpoints, "users/1", "echo", "held"]);

@@ -5,7 +5,7 @@ import { collect } from "../../support/collect.ts";
 import { testOnStage } from "./stage.ts";
 
 testOnStage(
-  "maintenance concerns the member in use, and only the leader moves leadership",
+  "maintenance calls go to the connected member, and moveLeader works only on the leader",
   async (stage) => {
     const members = await stage.other.cluster.members();
     const at = (name: string) => stage.program({ endpoints: [`${name}:2379`] }).client.maintenance;
@@ -22,7 +22,7 @@ testOnStage(
 );
 
 testOnStage(
-  "hashKv covers the history up to its revision, and compact discards only what is before its own",
+  "hashKv covers the history up to its revision, and compact discards only earlier revisions",
   async (stage) => {
     const { client } = stage.program();
     for (const value of ["1", "2", "3"]) await client.put("k", value);
@@ -65,7 +65,7 @@ testOnStage("a grant replaces the permission for the same range, and a revocatio
   assert.deepEqual(await permissions(), ["read b "]);
 });
 
-testOnStage("the metadata of a call reaches the member, and not that of the next call", async (stage) => {
+testOnStage("per-call metadata reaches the member and does not leak into the next call", async (stage) => {
   const { connection } = stage.other;
   const token = await (await stage.enableAuthentication()).client.connection.token();
   const read = (metadata?: Record<string, string>) =>

@@ -159,7 +159,7 @@ testOnStage("time in the queue does not use up the timeout of updates and increm
   assert.deepEqual(await errors, []);
 });
 
-testOnStage("records, releases, status requests and watches do not wait in the queue", async (stage) => {
+testOnStage("once's completion record, lock releases, status requests and watches bypass the call queue", async (stage) => {
   const { client } = await limitedProgram(stage);
   slowDown(stage);
   const job = () => ({ errors: burst(client), endedMs: stage.nowMs });
@@ -171,7 +171,7 @@ testOnStage("records, releases, status requests and watches do not wait in the q
   assert.deepEqual(await result.value.errors, []);
 });
 
-testOnStage("a claim of once that is cancelled in the queue needs no withdrawal", async (stage) => {
+testOnStage("a once call that is cancelled in the call queue sends no cleanup request", async (stage) => {
   const program = await limitedProgram(stage);
   slowDown(stage);
   program.afterNext("Range", () => void burst(program.client));

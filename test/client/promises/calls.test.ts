@@ -80,7 +80,7 @@ const WAITS: Calls = {
 /** Calls with a test of their own below. */
 const OTHERS = ["client.close", "client.watch", "client.observe", "maintenance.defragment", "maintenance.snapshot"];
 
-test("the tables have every method that makes a call", () => {
+test("the call tables of this test cover every public client method", () => {
   const listed = [...Object.keys({ ...READS, ...WRITES, ...GRANTS, ...WAITS }), ...OTHERS];
   assert.deepEqual(
     PUBLIC_METHODS.filter((name) => !listed.includes(name) && !/^(op|compare)\./.test(name)),
@@ -88,7 +88,7 @@ test("the tables have every method that makes a call", () => {
   );
 });
 
-describe("without an answer", () => {
+describe("when the server does not respond", () => {
   for (const requestTimeoutMs of [undefined, 3000]) {
     const timeoutMs = requestTimeoutMs ?? 10_000;
     testOnStage(`every call fails after ${timeoutMs} ms, and only a write is indeterminate`, async (stage) => {
@@ -103,7 +103,7 @@ describe("without an answer", () => {
     });
   }
 
-  testOnStage("a signal ends every call at once, and only a write is indeterminate", async (stage) => {
+  testOnStage("a signal aborts every call immediately, and only writes are indeterminate", async (stage) => {
     const program = await connectedAndCutOff(stage);
     const cancel = new AbortController();
     const { signal } = cancel;
@@ -122,7 +122,7 @@ describe("without an answer", () => {
     ]);
   });
 
-  testOnStage("a signal ends a release, a resignation, a revocation and a proclamation", async (stage) => {
+  testOnStage("a signal aborts release, resign, revoke and proclaim", async (stage) => {
     const program = stage.program();
     const { client } = program;
     const [lock, leadership, lease] = [await client.lock("a"), await client.campaign("b", "v"), await client.lease(60)];
@@ -139,7 +139,7 @@ describe("without an answer", () => {
     });
   });
 
-  testOnStage("closing ends every call at once, and later ones aren't sent", async (stage) => {
+  testOnStage("closing the client fails all pending calls immediately, and later calls are not sent", async (stage) => {
     const program = await connectedAndCutOff(stage);
     setTimeout(() => program.client.close(), 100);
     const cancelled = { afterMs: 100, code: "cancelled" };
@@ -210,7 +210,7 @@ describe("retries", () => {
   for (const [pingMs, silenceMs] of [[], [600, 1000]]) {
     const switchMs = (pingMs ?? 300) + (silenceMs ?? 500);
     testOnStage(
-      `a read leaves a member that hangs after ${switchMs} ms`,
+      `a read fails over from a hung member after ${switchMs} ms`,
       async (stage) => {
         const { leader, members } = stage.run;
         const followers = members.filter((name) => name !== leader);
@@ -242,7 +242,7 @@ describe("retries", () => {
     { size: 3 },
   );
 
-  testOnStage('a write that meets "no leader" is sent again at least every 500 ms', async (stage) => {
+  testOnStage('a write that gets "no leader" is retried at least every 500 ms', async (stage) => {
     const timesMs: number[] = [];
     const refuse = async (): Promise<never> => {
       if (timesMs.push(stage.nowMs) < 12) stage.onNextWrite(refuse);
@@ -282,7 +282,7 @@ describe("retries", () => {
   );
 
   testOnStage(
-    "a read leaves a member that answers only pings after half of its timeout",
+    "a read fails over after half its timeout if the member responds only to pings",
     async (stage) => {
       stage.member.linearize = () => new Promise(() => {});
       assertTime(await stage.timeOf(stage.program().client.get("k")), 5000);
@@ -291,7 +291,7 @@ describe("retries", () => {
   );
 
   testOnStage(
-    "a watch that no member with a leader creates fails after the request timeout",
+    "creating a watch fails after the request timeout if no endpoint has a leader",
     async (stage) => {
       stage.partition("m1");
       await stage.sleep(10_000);

@@ -40,7 +40,7 @@ testOnStage("releases and cancelled waits take effect after an outage", async (s
   assert.deepEqual(program.takeRequests(), []);
 });
 
-testOnStage("the revocation of an id that the application supplied is not retried", async (stage) => {
+testOnStage("revoking a lease by an application-supplied ID is not retried in the background", async (stage) => {
   const program = stage.program();
   const { client } = program;
   const [chosen, granted] = [await client.lease(900, { id: 7n }), await client.grantLease(900)];
@@ -52,7 +52,7 @@ testOnStage("the revocation of an id that the application supplied is not retrie
   assert.equal((await client.leases()).length, 2);
 });
 
-testOnStage("a retry does not revoke a new lease that reuses the id", async (stage) => {
+testOnStage("a retried revocation does not revoke a new lease that reuses the ID", async (stage) => {
   const program = stage.program();
   const lease = await program.client.lease(900);
   const recovered = outage(stage, program);
@@ -64,7 +64,7 @@ testOnStage("a retry does not revoke a new lease that reuses the id", async (sta
   assert.deepEqual([await stage.other.leases(), program.takeRequests()], [[lease.id], []]);
 });
 
-testOnStage("a retried revocation still bars a delayed request for the lock", async (stage) => {
+testOnStage("a retried revocation still prevents a delayed lock request from acquiring the lock", async (stage) => {
   const program = stage.program();
   const delayed = Promise.withResolvers<unknown>();
   stage.onNextWrite((apply) => {
@@ -83,7 +83,7 @@ function outageAfterNextWrite(stage: Stage, program: Program): Promise<void> {
 
 for (const keepSeconds of [900, Number.POSITIVE_INFINITY]) {
   testOnStage(
-    `a retried withdrawal deletes only the caller's own claim (keepSeconds ${keepSeconds})`,
+    `the retried cleanup of a cancelled once deletes only its own claim (keepSeconds ${keepSeconds})`,
     async (stage) => {
       const program = stage.program();
       for (const replacement of [undefined, "another caller's claim"]) {
@@ -102,7 +102,7 @@ for (const keepSeconds of [900, Number.POSITIVE_INFINITY]) {
   );
 }
 
-testOnStage("a record of once that seemed to fail is kept, and its lock is released", async (stage) => {
+testOnStage("once keeps its completion record if the write's response is lost, and releases its lock", async (stage) => {
   const program = stage.program({ requestTimeoutMs: 2000 });
   const recovered = Promise.withResolvers<void>();
   const job = () => recovered.resolve(outageAfterNextWrite(stage, program));
@@ -115,7 +115,7 @@ testOnStage("a record of once that seemed to fail is kept, and its lock is relea
 });
 
 testOnStage(
-  "the retries stop after 10 minutes",
+  "background retries of a lock release stop after 10 minutes",
   async (stage) => {
     const program = stage.program();
     const lock = await program.client.lock("name", LONG);

@@ -7,8 +7,8 @@ import { assertTime, EXPIRY_SLACK_MS, gapsOf, type Stage, testOnStage } from "./
 const THREE = { size: 3 };
 
 for (const { kind, subject, outageMs } of [
-  { kind: "kill", subject: "process dies, a new one leads in a moment", outageMs: 500 },
-  { kind: "isolate", subject: "machine disappears, a new one leads within 2 s", outageMs: 2100 },
+  { kind: "kill", subject: "process dies, a new leader is elected within 500 ms", outageMs: 500 },
+  { kind: "isolate", subject: "machine disappears, a new leader is elected within 2 s", outageMs: 2100 },
 ] as const) {
   testOnStage(
     `when the leader's ${subject}, and nothing expires early`,
@@ -52,7 +52,7 @@ testOnStage(
 );
 
 testOnStage(
-  "a partitioned leader acknowledges nothing, refuses calls after its election timeout, and loses its clients",
+  "a partitioned leader acknowledges nothing and soon rejects calls, and its clients fail over",
   async (stage) => {
     const { leader, followers } = rolesOf(stage);
     const stranded = stage.program({ endpoints: [endpointOf(leader)], requestTimeoutMs: 1000 }).client;
@@ -73,7 +73,7 @@ testOnStage(
 );
 
 testOnStage(
-  "a renewal leaves a partitioned follower at once, and one that doesn't answer after a third of the TTL",
+  "lease renewal fails over immediately from a partitioned follower, and after TTL/3 from a hung follower",
   async (stage) => {
     const { leader, followers } = rolesOf(stage);
     const [partitioned = "", hung = ""] = followers;
@@ -119,7 +119,7 @@ const SMALL = { quota: { quotaBytes: 300_000 }, memory: { memory: { storeBytes: 
 
 for (const [limit, config] of Object.entries(SMALL))
   testOnStage(
-    `a full ${limit} stops puts, leases and locks, but no read, deletion, renewal or watch`,
+    `the ${limit} limit blocks puts, leases and locks, but not reads, deletions, renewals or watches`,
     async (stage) => {
       const { client } = stage.program();
       const lock = await client.lock("held", { ttlSeconds: 3 });

@@ -60,7 +60,7 @@ describe("the options of reads and writes", () => {
     assert.equal((await client.getKey("a", { rangeEnd: "c", order: "descend" }))?.keyText, "b");
   });
 
-  testOnStage("a prefix covers exactly its keys, also if it ends in 0xff", async (stage) => {
+  testOnStage("a prefix covers exactly its keys, even if it ends in 0xff", async (stage) => {
     const { client } = stage.program();
     for (const key of [[1], [1, 0xff], [1, 0xff, 0xff], [2], [0xff, 1]]) await client.put(Uint8Array.from(key), "");
     const counts: number[] = [];
@@ -71,7 +71,7 @@ describe("the options of reads and writes", () => {
     assert.deepEqual(counts, [5, 5, 3, 3, 2, 2, 1, 1]);
   });
 
-  testOnStage("ignoreValue and ignoreLease keep their part of a key, and need the key", async (stage) => {
+  testOnStage("ignoreValue and ignoreLease preserve the value and lease, and require an existing key", async (stage) => {
     const { client } = stage.program();
     for (const options of [{ ignoreValue: true }, { ignoreLease: true }])
       await assert.rejects(client.put("k", "", options), { code: "invalid-argument" });
@@ -110,7 +110,7 @@ describe("the options of reads and writes", () => {
 for (const version of VERSIONS) {
   describe(`a key with a TTL, in cluster version ${version}`, () => {
     for (const [name, write] of Object.entries(WRITES)) {
-      testOnStage(`${name} gives each key its own TTL, rounded up, and the next key none`, async (stage) => {
+      testOnStage(`${name} gives each key its own rounded-up TTL, which does not carry over to the next key`, async (stage) => {
         stage.downgrade(version);
         const { client } = stage.program();
         await write(client, "k/long", { ttlSeconds: 100 });
@@ -149,7 +149,7 @@ for (const version of VERSIONS) {
       },
     );
 
-    testOnStage("a write whose answer is lost is indeterminate, and its key keeps the TTL", async (stage) => {
+    testOnStage("a write with a TTL whose response is lost is indeterminate, and its key keeps the TTL", async (stage) => {
       stage.downgrade(version);
       for (const [name, write] of Object.entries(WRITES)) {
         const program = stage.program();
@@ -162,7 +162,7 @@ for (const version of VERSIONS) {
       }
     });
 
-    testOnStage("withExpiry gives the end of the window, and a new window begins after it", async (stage) => {
+    testOnStage("increment with withExpiry returns the counter's expiry time, and the counter restarts after it", async (stage) => {
       stage.downgrade(version);
       const { client } = stage.program();
       const endMs = Date.now() + 10_000;
@@ -178,7 +178,7 @@ for (const version of VERSIONS) {
 }
 
 describe("a key with a TTL", () => {
-  testOnStage("costs one write, and can last just 1 s", async (stage) => {
+  testOnStage("a put with a TTL takes one request, and supports a TTL of 1 s", async (stage) => {
     const program = stage.program();
     await program.client.put("k", "v", { ttlSeconds: 1 });
     assert.deepEqual(program.takeRequests(), ["Put"]);
@@ -186,7 +186,7 @@ describe("a key with a TTL", () => {
   });
 
   testOnStage(
-    "a transaction that names a missing lease leaves no lease, and no doubt about the cluster",
+    "a transaction with a missing lease leaks no lease, and does not disable single-request TTL puts",
     async (stage) => {
       const program = stage.program();
       program.afterNext("LeaseGrant", () => stage.other.put("guard", "a conflict"));
@@ -202,7 +202,7 @@ describe("a key with a TTL", () => {
     },
   );
 
-  testOnStage("a client notices within a minute that puts and increments have become one write", async (stage) => {
+  testOnStage("the client switches to single-request TTL puts and increments within a minute of a cluster upgrade", async (stage) => {
     const upgrade = stage.downgrade(4);
     const program = stage.program();
     const write = async (): Promise<string[]> => {
@@ -218,7 +218,7 @@ describe("a key with a TTL", () => {
   });
 
   testOnStage(
-    "in an older cluster, a put whose grant has no answer ends in time, and is certainly not applied",
+    "in an older cluster, a put whose lease grant gets no response fails on time and is not indeterminate",
     async (stage) => {
       stage.downgrade(4);
       for (const [afterMs, hasSignal] of [
@@ -237,7 +237,7 @@ describe("a key with a TTL", () => {
     },
   );
 
-  testOnStage("in an older cluster, a put of unknown outcome keeps its lease, however it has ended", async (stage) => {
+  testOnStage("in an older cluster, an indeterminate put keeps its lease after a disconnect or a cancellation", async (stage) => {
     stage.downgrade(4);
     const program = stage.program();
     await program.client.put("first", "v", { ttlSeconds: 50 });
@@ -254,7 +254,7 @@ describe("a key with a TTL", () => {
   });
 
   testOnStage(
-    "in cluster version 5, it stays one write after a lock and a cancellable once have needed more",
+    "in cluster version 5, a TTL put still takes one request after lock and once used separate grants",
     async (stage) => {
       stage.downgrade(5);
       const program = stage.program();
@@ -266,7 +266,7 @@ describe("a key with a TTL", () => {
     },
   );
 
-  testOnStage("increments go on when the command is refused after it was accepted", async (stage) => {
+  testOnStage("increment falls back to update if the cluster stops supporting the Increment RPC", async (stage) => {
     const { client } = stage.program();
     await client.increment("n");
     stage.downgrade(5);
@@ -274,7 +274,7 @@ describe("a key with a TTL", () => {
   });
 
   testOnStage(
-    "a signal ends the request for an ordinary lease's time, and the increment has counted",
+    "aborting an increment during its lease TTL lookup makes the call indeterminate",
     async (stage) => {
       const program = stage.program();
       await stage.other.put("n", "1", { lease: await stage.other.grantLease(60) });
@@ -295,7 +295,7 @@ describe("update and transaction", () => {
 
   for (const [name, run] of Object.entries(CHANGES)) {
     testOnStage(
-      `${name} runs again after a creation, an equal put, a recreation and a deletion of its key`,
+      `${name} retries if its key is concurrently created, recreated, rewritten or deleted`,
       async (stage) => {
         const { other } = stage;
         const conflicts = [
@@ -347,7 +347,7 @@ describe("update and transaction", () => {
     });
 
     testOnStage(
-      `${name} doesn't count the time in its function, and doesn't repeat it after a lost answer`,
+      `${name} excludes its callback from the timeout, and does not rerun it after a lost response`,
       async (stage) => {
         const program = stage.program();
         let runs = 0;
@@ -364,7 +364,7 @@ describe("update and transaction", () => {
   }
 
   testOnStage(
-    "in an outage, each queued call fails one timeout after it was made, and the queue then works",
+    "during an outage, each queued update or increment fails after its own timeout, and the queue recovers",
     async (stage) => {
       const program = stage.program({ requestTimeoutMs: 3000, dialTimeoutMs: 60_000 });
       const { client } = program;
@@ -387,7 +387,7 @@ describe("update and transaction", () => {
   );
 
   testOnStage(
-    "a slow update delays only the calls for its own key, also among keys that aren't UTF-8",
+    "a slow update delays only the calls for its own key, even for keys that aren't UTF-8",
     async (stage) => {
       const { client } = stage.program();
       const slow = client.update(Uint8Array.of(0xfe), () => stage.sleep(5000).then(() => "1"));
@@ -398,7 +398,7 @@ describe("update and transaction", () => {
   );
 
   testOnStage(
-    "a transaction reads its own writes, and a repeated one keeps none of its first attempt",
+    "a transaction reads its own writes, and a retry discards the writes of the first attempt",
     async (stage) => {
       const program = stage.program();
       await stage.other.put("a", "old");

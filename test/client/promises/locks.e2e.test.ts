@@ -28,7 +28,7 @@ const HOLDERS: Readonly<Record<string, Holder>> = {
       return { lost: lock.lost, end: () => lock[Symbol.asyncDispose]() };
     },
   },
-  "lock around a function": {
+  "lock with a callback": {
     defaultTtlSeconds: 60,
     queue: "name",
     take: (client, options) => during((action) => client.lock("name", options, action)),
@@ -64,7 +64,7 @@ const HOLDERS: Readonly<Record<string, Holder>> = {
 for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)) {
   describe(name, () => {
     testOnStage(
-      `the TTL is ${defaultTtlSeconds} s unless this call has one, rounded up to at least 2 s`,
+      `the lock's TTL defaults to ${defaultTtlSeconds} s, and a given TTL is rounded up to at least 2 s`,
       async (stage) => {
         const { client } = stage.program();
         const granted: unknown[] = [];
@@ -77,7 +77,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
       },
     );
 
-    testOnStage("it is renewed after each third of its TTL, and its end leaves nothing behind", async (stage) => {
+    testOnStage("the lock is renewed every third of its TTL, and releasing it leaves no key or watch", async (stage) => {
       const program = stage.program();
       const held = await take(program.client, { ttlSeconds: 6 });
       const successor = stage.other.lock(queue, () => stage.nowMs);
@@ -94,7 +94,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
       assert.deepEqual((await stage.other.get("", { prefix: true })).kvs, []);
     });
 
-    testOnStage("closing the client reports the loss at once, and frees it after its TTL", async (stage) => {
+    testOnStage("closing the client reports the lock as lost immediately, and the lock expires after its TTL", async (stage) => {
       const { client } = stage.program();
       const lost = abortOf((await take(client, { ttlSeconds: 5 })).lost);
       client.close();
@@ -103,7 +103,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
     });
 
     testOnStage(
-      "a holder that is cut off learns of the loss a TTL after its last renewal, before it has a successor",
+      "a partitioned holder detects the loss one TTL after its last renewal, before another client acquires",
       async (stage) => {
         const program = stage.program();
         const { lost } = await take(program.client, { ttlSeconds: 6 });
@@ -119,7 +119,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
     );
 
     testOnStage(
-      "after the machine has slept for the TTL, the first look at the signal shows the loss",
+      "after the machine is suspended for the TTL, the lock's signal is aborted when it is first read",
       async (stage) => {
         const { lost } = await take(stage.program().client, { ttlSeconds: 6 });
         stage.shiftWallClock(5500);
@@ -131,7 +131,7 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
       },
     );
 
-    testOnStage("the deletion of its key is a loss, also long after other changes of that key", async (stage) => {
+    testOnStage("deleting a lock's key aborts its signal, even long after other changes to that key", async (stage) => {
       const program = stage.program();
       const { lost } = await take(program.client, {});
       const { key } = (await stage.other.getKey(`${queue}/`, { prefix: true })) ?? assert.fail("no key");
@@ -146,12 +146,12 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
   });
 }
 
-describe("the TTL counts from the request, however late the answer is", () => {
+describe("the TTL counts from the request, even if the response is late", () => {
   const cases = [
-    { name: "of a lease", method: "LeaseGrant", version: 6, take: (client: Client) => client.lease(6) },
-    { name: "of a lock", method: "Txn", version: 6, take: (client: Client) => client.lock("name", { ttlSeconds: 6 }) },
+    { name: "a lease's TTL counts from its grant request", method: "LeaseGrant", version: 6, take: (client: Client) => client.lease(6) },
+    { name: "a lock's TTL counts from its request", method: "Txn", version: 6, take: (client: Client) => client.lock("name", { ttlSeconds: 6 }) },
     {
-      name: "of a lock in an older cluster",
+      name: "in an older cluster, a lock's TTL counts from its grant request",
       method: "LeaseGrant",
       version: 5,
       take: (client: Client) => client.lock("name", { ttlSeconds: 6 }),
@@ -170,7 +170,7 @@ describe("the TTL counts from the request, however late the answer is", () => {
     });
   }
 
-  testOnStage("of a renewal", async (stage) => {
+  testOnStage("a renewed TTL counts from the keep-alive request", async (stage) => {
     const program = stage.program({ dialKeepAliveTimeMs: 5000 });
     const { lost } = await program.client.lease(9);
     stage.run.inflict({ kind: "pause", target: "m1", ms: 4500 });
@@ -181,13 +181,13 @@ describe("the TTL counts from the request, however late the answer is", () => {
     assertTime(stage.nowMs - renewedMs, 9000, 5);
   });
 
-  testOnStage("a lock whose answer arrives after its TTL isn't returned", async (stage) => {
+  testOnStage("lock rejects if its response arrives after the TTL has expired", async (stage) => {
     const program = stage.program();
     program.afterNext("Txn", () => stage.sleep(3000));
     await assert.rejects(program.client.lock("name", { ttlSeconds: 2 }), { code: "not-found" });
   });
 
-  testOnStage("by the wall clock, too", async (stage) => {
+  testOnStage("a lease's wall clock deadline also counts from its grant request", async (stage) => {
     const program = stage.program();
     program.afterNext("LeaseGrant", () => stage.sleep(1500));
     const { lost } = await program.client.lease(6);
@@ -197,7 +197,7 @@ describe("the TTL counts from the request, however late the answer is", () => {
 });
 
 describe("a lease", () => {
-  testOnStage("outlasts an outage that ends shortly before its TTL, and a restart of the member", async (stage) => {
+  testOnStage("a lease survives an outage slightly shorter than its TTL, and a member restart", async (stage) => {
     const program = stage.program();
     const lease = await program.client.lease(9);
     await program.client.put("k", "v", { lease });
@@ -210,7 +210,7 @@ describe("a lease", () => {
     assert.deepEqual([lease.lost.aborted, await stage.ttlOf("k")], [false, 9]);
   });
 
-  testOnStage("is lost after its TTL, though the wall clock was set back", async (stage) => {
+  testOnStage("an unrenewed lease is lost after its TTL, even if the wall clock is set back", async (stage) => {
     const program = stage.program();
     const beganMs = stage.nowMs;
     const lease = await program.client.lease(6);
@@ -220,7 +220,7 @@ describe("a lease", () => {
     assertTime(stage.nowMs - beganMs, 6000, 5);
   });
 
-  testOnStage("that another client revokes is lost at its next renewal", async (stage) => {
+  testOnStage("a lease that another client revokes is reported as lost at its next renewal", async (stage) => {
     const lease = await stage.program().client.lease(30);
     await stage.other.revokeLease(lease);
     assertTime(await stage.timeOf(abortOf(lease.lost)), 9850);
@@ -230,7 +230,7 @@ describe("a lease", () => {
     assert.equal((await stage.other.leaseTime(lease)).ttlSeconds, -1);
   });
 
-  testOnStage("expires after its TTL if it is closed, or comes from grantLease", async (stage) => {
+  testOnStage("a lease expires after its TTL if it is closed or was created with grantLease", async (stage) => {
     const { client } = stage.program();
     const closed = await client.lease(5);
     closed.close();
@@ -244,7 +244,7 @@ describe("a lease", () => {
     assertTime(second ?? 0, 7850, EXPIRY_SLACK_MS);
   });
 
-  testOnStage("has the TTL that the cluster has granted, and is renewed by that", async (stage) => {
+  testOnStage("a lease reports the TTL that the cluster granted, and schedules renewals from that TTL", async (stage) => {
     const program = stage.program();
     const lease = await program.client.lease(1);
     assert.deepEqual([lease.ttlSeconds, (await program.client.grantLease(1)).ttlSeconds], [2, 2]);
@@ -252,7 +252,7 @@ describe("a lease", () => {
     assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
   });
 
-  testOnStage("can't have an id that is taken, unless the refusal is lost", async (stage) => {
+  testOnStage("granting a lease with an existing ID fails, unless the first rejection is lost", async (stage) => {
     const program = stage.program();
     await stage.other.grantLease(30, { id: 7n });
     const taken = { name: "RpcError", code: "failed-precondition" };
@@ -262,13 +262,13 @@ describe("a lease", () => {
     assert.deepEqual(await program.client.grantLease(60, { id: 7n }), { id: 7n, ttlSeconds: 60 });
   });
 
-  testOnStage("whose grant has no answer is indeterminate", async (stage) => {
+  testOnStage("a lease grant without a response is indeterminate", async (stage) => {
     const program = stage.program();
     stage.onNextWrite((apply) => apply().finally(() => program.cutOff()));
     await assert.rejects(program.client.lease(60), IndeterminateError);
   });
 
-  testOnStage("whose grant's answer is lost learns its TTL from the first renewal", async (stage) => {
+  testOnStage("a lease whose grant response is lost learns its TTL from the first renewal", async (stage) => {
     const program = stage.program();
     stage.loseNextAnswer(program);
     await program.client.lease(1);
@@ -277,7 +277,7 @@ describe("a lease", () => {
   });
 
   testOnStage(
-    "is renewed on a second connection if the answer is 300 ms late, and closing ends both",
+    "a lease renewal that is 300 ms late is sent on a second connection, and close() closes both",
     async (stage) => {
       const program = stage.program({ dialKeepAliveTimeoutMs: 60_000 });
       await program.client.lease(30);
@@ -291,7 +291,7 @@ describe("a lease", () => {
     },
   );
 
-  testOnStage("outlasts the token with which it was granted", async (stage) => {
+  testOnStage("a lease is still renewed after its auth token becomes invalid", async (stage) => {
     const { client } = await stage.enableAuthentication();
     const lease = await client.lease(3);
     await client.auth.rotateTokenKey();
@@ -300,8 +300,8 @@ describe("a lease", () => {
   });
 });
 
-describe("the wait for a lock", () => {
-  testOnStage("is all that the signal cancels", async (stage) => {
+describe("waiting for a lock", () => {
+  testOnStage("a signal cancels waits for locks, but not locks or leases that are already held", async (stage) => {
     const { client } = stage.program();
     const cancel = new AbortController();
     const options = { ttlSeconds: 3, signal: cancel.signal };
@@ -325,7 +325,7 @@ describe("the wait for a lock", () => {
     assert.equal((await client.leases()).length, 4);
   });
 
-  testOnStage("has no time limit, also for the holder itself", async (stage) => {
+  testOnStage("waiting for a lock has no time limit, even if the same client holds the lock", async (stage) => {
     const { client } = stage.program();
     const first = await client.lock("name", { ttlSeconds: 10 });
     const second = stage.timeOf(client.lock("name", { ttlSeconds: 10 }));
@@ -334,7 +334,7 @@ describe("the wait for a lock", () => {
     assertTime(await second, 70_000);
   });
 
-  testOnStage('rejects with "not-found" when an outage outlasts the TTL', async (stage) => {
+  testOnStage('a lock waiter rejects with "not-found" if an outage outlasts its TTL', async (stage) => {
     const program = stage.program();
     await stage.other.lock("name");
     const waits = [
@@ -350,7 +350,7 @@ describe("the wait for a lock", () => {
   // The lengths cover a short queue that is tracked with one watch, a queue that is reread, and a queue that exceeds
   // one page.
   for (const length of [3, 12, 40]) {
-    testOnStage(`ends in order for ${length} waiters, of which one gives up and one loses its key`, async (stage) => {
+    testOnStage(`${length} waiters acquire a lock in order when one cancels and one loses its key`, async (stage) => {
       const { client } = stage.program();
       const first = await stage.other.lock("name");
       const cancel = new AbortController();
@@ -383,7 +383,7 @@ describe("the wait for a lock", () => {
     });
   }
 
-  testOnStage("notices a release in the revision after its own entry", async (stage) => {
+  testOnStage("a lock waiter notices a release in the revision right after it joins the queue", async (stage) => {
     const program = stage.program();
     for (const data of [false, true]) {
       if (data) await stage.other.put("name/data", "");
@@ -393,15 +393,15 @@ describe("the wait for a lock", () => {
     }
   });
 
-  testOnStage("leaves no entry if tryLock is overtaken after its read", async (stage) => {
+  testOnStage("tryLock leaves no queue entry if another client acquires the lock after its read", async (stage) => {
     const program = stage.program();
     program.afterNext("Range", () => stage.other.lock("name"));
     assert.equal(await program.client.tryLock("name", () => assert.fail("the lock isn't free")), undefined);
     assertTime(await stage.timeOf(stage.untilKeys("name/", 1)), 0);
   });
 
-  for (const ending of ["release", "cancellation", "client's end"]) {
-    testOnStage(`leaves no entry if its first request arrives 59 s after the ${ending}`, async (stage) => {
+  for (const ending of ["release", "cancellation", "client's shutdown"]) {
+    testOnStage(`a lock request that arrives 59 s after the ${ending} leaves no queue entry`, async (stage) => {
       const program = stage.program();
       const cancel = new AbortController();
       const late = Promise.withResolvers<() => Promise<unknown>>();
@@ -419,7 +419,7 @@ describe("the wait for a lock", () => {
     });
   }
 
-  testOnStage("doesn't end with a lock that has expired while the machine slept", async (stage) => {
+  testOnStage("a waiter does not acquire a lock if its lease expired while the machine was suspended", async (stage) => {
     const first = await stage.other.lock("name");
     const waiting = stage.program().client.lock("name", { ttlSeconds: 6 });
     await stage.untilKeys("name/", 2);
@@ -427,7 +427,7 @@ describe("the wait for a lock", () => {
     await Promise.all([assert.rejects(waiting, { code: "not-found" }), first.release()]);
   });
 
-  testOnStage("goes on among data when a whole page of waiters before it has given up", async (stage) => {
+  testOnStage("a waiter in a queue mixed with data keys keeps waiting when a whole page of earlier waiters cancels", async (stage) => {
     const { other } = stage;
     await fillWithData(stage);
     const first = await other.lock("name");
@@ -444,7 +444,7 @@ describe("the wait for a lock", () => {
     assertTime(await last, 2000);
   });
 
-  testOnStage("isn't part of tryLock, even if an outage hides its place", async (stage) => {
+  testOnStage("tryLock fails instead of waiting if an outage prevents it from reading its queue position", async (stage) => {
     const program = stage.program();
     await fillWithData(stage);
     program.afterNext("Txn", () => program.cutOff());
@@ -473,7 +473,7 @@ describe("the requests of a lock", () => {
     assertTime(await stage.timeOf(abortOf(signal)), 20);
   });
 
-  testOnStage("an older cluster is tried again after 1 s, and at last once per minute", async (stage) => {
+  testOnStage("in an older cluster, single-request locking is probed with a backoff from 1 s to 1 minute", async (stage) => {
     const upgrade = stage.downgrade(5);
     const program = stage.program();
     assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseGrant", "Txn", "LeaseRevoke"]);
@@ -489,7 +489,7 @@ describe("the requests of a lock", () => {
   });
 
   testOnStage(
-    "a release whose answer is lost is retried, and a failed release continues in the background",
+    "a release whose response is lost is retried, and a failed release continues in the background",
     async (stage) => {
       const program = stage.program({ requestTimeoutMs: 1000 });
       const lock = await program.client.lock("name");
@@ -551,7 +551,7 @@ describe("an election", () => {
   });
 
   testOnStage(
-    "an observer with a signal ends with that signal, and throws if the client is closed first",
+    "observe ends when its signal aborts, and throws if the client is closed before that",
     async (stage) => {
       const { client } = stage.program();
       const cancel = new AbortController();
@@ -572,7 +572,7 @@ describe("an election", () => {
   });
 
   testOnStage(
-    "an observer misses neither a value right after its read, nor the last one of an outage",
+    "observe yields a value proclaimed right after its first read, and the latest value after an outage",
     async (stage) => {
       const program = stage.program();
       const leadership = await stage.other.campaign("name", "1");
@@ -589,7 +589,7 @@ describe("an election", () => {
     },
   );
 
-  testOnStage("`leader` finds one among data, though leadership passes on during its search", async (stage) => {
+  testOnStage("client.leader finds a leader among data keys, even if leadership changes during the search", async (stage) => {
     const program = stage.program();
     await stage.other.put("name/0", "data");
     const first = await stage.other.campaign("name", "first");

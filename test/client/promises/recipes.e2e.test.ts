@@ -16,7 +16,7 @@ const never = (): never => assert.fail("it must not run");
 for (const ifInterrupted of ["skip", "rerun"] as const) {
   describe(`once, ${ifInterrupted}`, () => {
     for (const version of [6, 5, 4]) {
-      testOnStage(`the key lasts for this call's keepSeconds, in cluster version ${version}`, async (stage) => {
+      testOnStage(`once keeps its key for keepSeconds, in cluster version ${version}`, async (stage) => {
         stage.downgrade(version);
         const { client } = stage.program();
         for (const signal of [undefined, new AbortController().signal]) {
@@ -33,7 +33,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
 
     for (const method of ["Range", "Txn"]) {
       testOnStage(
-        `it waits through an outage after its first ${method}, which doesn't shorten keepSeconds`,
+        `once waits through an outage after its first ${method}, which doesn't shorten keepSeconds`,
         async (stage) => {
           const program = stage.program();
           program.afterNext(method, () => void stage.sleep(40_000).then(program.cutOff()));
@@ -44,7 +44,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
       );
     }
 
-    testOnStage("it waits for an unreachable cluster, until its signal aborts or the client closes", async (stage) => {
+    testOnStage("once waits for an unreachable cluster, until its signal aborts or the client closes", async (stage) => {
       const program = stage.program();
       program.cutOff();
       const [cancel, reason] = [new AbortController(), new Error("enough")];
@@ -61,7 +61,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
     });
 
     testOnStage(
-      "the key stays if the answer to its creation is lost, and closing doesn't bring it back",
+      "once keeps its key if the write's response is lost, and close() does not recreate a deleted key",
       async (stage) => {
         const program = stage.program();
         const loseAnswer = (): void => stage.loseNextAnswer(program);
@@ -75,7 +75,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
       },
     );
 
-    testOnStage("a caller that is overtaken after its first read doesn't run the job", async (stage) => {
+    testOnStage("once skips the job if another caller claims the key after its first read", async (stage) => {
       const program = stage.program();
       program.afterNext("Range", () => stage.other.once("k", job, { ifInterrupted, keepSeconds: 50 }));
       assert.deepEqual(await program.client.once("k", never, { ifInterrupted }), NOT_RUN);
@@ -88,7 +88,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
 }
 
 describe("once, skip", () => {
-  testOnStage("a cancellation waits at most 1 s for the cluster, and the claim is withdrawn later", async (stage) => {
+  testOnStage("a cancelled once waits at most 1 s for the cluster, and deletes its claim later", async (stage) => {
     for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
       const program = stage.program();
       const [cancel, reason] = [new AbortController(), new Error("enough")];
@@ -105,7 +105,7 @@ describe("once, skip", () => {
   });
 
   for (const how of ["cancelled", "closed"]) {
-    testOnStage(`a ${how} caller doesn't withdraw another's claim`, async (stage) => {
+    testOnStage(`a ${how} once call does not delete another caller's claim`, async (stage) => {
       const program = stage.program();
       const cancel = new AbortController();
       program.afterNext("Range", () => stage.other.once("k", job));
@@ -118,7 +118,7 @@ describe("once, skip", () => {
 
   for (const version of [6, 5]) {
     testOnStage(
-      `a claim that arrives 59 s after its cancellation is refused, in cluster version ${version}`,
+      `a once claim that arrives 59 s after its cancellation is rejected, in cluster version ${version}`,
       async (stage) => {
         stage.downgrade(version);
         const program = stage.program();
@@ -139,7 +139,7 @@ describe("once, skip", () => {
     );
   }
 
-  testOnStage("the job's signal outlasts an outage and the key, with which `held` ends", async (stage) => {
+  testOnStage("a once job's signal survives an outage and its key's expiry, but `held` becomes false on expiry", async (stage) => {
     const program = stage.program();
     const outlast = async ({ signal, held }: Turn): Promise<boolean[]> => {
       program.cutOff();
@@ -152,7 +152,7 @@ describe("once, skip", () => {
     assert.deepEqual(result, { ran: true, value: [true, false, false] });
   });
 
-  testOnStage("closing the client leaves the key of a job that has begun", async (stage) => {
+  testOnStage("closing the client keeps the once key of a job that has started", async (stage) => {
     const { client } = stage.program();
     await client.once("k", () => client.close());
     await stage.sleep(1000);
@@ -161,7 +161,7 @@ describe("once, skip", () => {
 });
 
 describe("once, rerun", () => {
-  testOnStage("keepSeconds counts from the end of the job, and others wait for that", async (stage) => {
+  testOnStage("keepSeconds counts from the end of the job, and other callers wait for the job to finish", async (stage) => {
     const options = { ...RERUN, keepSeconds: 10 };
     const first = stage.program().client.once("k", () => stage.sleep(40_000), options);
     await stage.sleep(1000);
@@ -172,7 +172,7 @@ describe("once, rerun", () => {
   });
 
   testOnStage(
-    "a job that returns in an outage beyond the TTL is recorded afterwards, and not repeated",
+    "a once job that finishes during an outage longer than the TTL is recorded later and not rerun",
     async (stage) => {
       const program = stage.program();
       let runs = 0;
@@ -186,7 +186,7 @@ describe("once, rerun", () => {
   );
 
   testOnStage(
-    "a job that throws after the loss of its lock runs again, unless another has finished it",
+    "a once job that throws after losing its lock is rerun, unless another caller has finished it",
     async (stage) => {
       const { client } = stage.program();
       let runs = 0;
@@ -199,7 +199,7 @@ describe("once, rerun", () => {
     },
   );
 
-  testOnStage("the job doesn't begin if the lock expires during the check of the key", async (stage) => {
+  testOnStage("once does not start the job under a lock that expired while the key was being checked", async (stage) => {
     const program = stage.program();
     program.afterNext("Txn", () => program.afterNext("Range", () => stage.shiftWallClock(15_000)));
     const result = await program.client.once("k", ({ signal }) => signal.aborted, RERUN);
@@ -207,7 +207,7 @@ describe("once, rerun", () => {
   });
 
   testOnStage(
-    "after a cancellation, a finished job's record and the release each take at most a request timeout",
+    "after once is cancelled, recording the job and releasing the lock each take at most one timeout",
     async (stage) => {
       for (const [key, outageMs] of Object.entries({ recorded: 3000, abandoned: 60_000 })) {
         const program = stage.program({ requestTimeoutMs: 5000, dialTimeoutMs: 60_000 });
@@ -224,7 +224,7 @@ describe("once, rerun", () => {
     },
   );
 
-  testOnStage("a job that has returned isn't repeated if its lock is lost and its record is refused", async (stage) => {
+  testOnStage("a finished once job is not rerun if its lock is lost and writing its record is rejected", async (stage) => {
     let runs = 0;
     const deposed = async ({ signal }: Turn): Promise<number> => {
       if (++runs > 1) return runs;
@@ -238,14 +238,14 @@ describe("once, rerun", () => {
 });
 
 describe("elect", () => {
-  testOnStage("it keeps waiting while no endpoint can be reached, and then leads", async (stage) => {
+  testOnStage("elect keeps waiting while no endpoint can be reached, and then leads", async (stage) => {
     const program = stage.program();
     void stage.sleep(100_000).then(program.cutOff());
     assertTime(await stage.timeOf(program.client.elect("name", job)), 100_000, 2500);
   });
 
   testOnStage(
-    "each turn has the call's TTL and a greater revision, and begins after the last has settled",
+    "each elect term has the requested TTL and a higher revision, and starts after the previous callback",
     async (stage) => {
       const program = stage.program();
       const log: unknown[] = [];
@@ -265,7 +265,7 @@ describe("elect", () => {
   );
 
   testOnStage(
-    "a cancelled duty keeps the lock beyond the TTL, and its own error gives way to the reason",
+    "a cancelled elect holds the lock until its callback settles, and rejects with the abort reason",
     async (stage) => {
       const [cancel, reason] = [new AbortController(), new Error("enough")];
       const stubborn = async (): Promise<void> => {
@@ -283,12 +283,12 @@ describe("elect", () => {
     },
   );
 
-  testOnStage("it resolves with the duty's result even if the release fails", async (stage) => {
+  testOnStage("elect resolves with the callback's result even if the release fails", async (stage) => {
     const program = stage.program();
     assert.equal(await program.client.elect("name", () => program.cutOff() && "result"), "result");
   });
 
-  testOnStage("no duty begins under a lock that has just expired, or after a cancellation", async (stage) => {
+  testOnStage("elect does not start the callback if the lock has just expired or the call was cancelled", async (stage) => {
     const { client } = stage.program();
     const cancel = new AbortController();
     const lock = client.lock.bind(client);
@@ -305,7 +305,7 @@ describe("elect", () => {
 });
 
 describe("live", () => {
-  testOnStage("it shows a change between its read and its watch, and nothing outside its prefix", async (stage) => {
+  testOnStage("a live map sees a change between its read and its watch, and ignores keys outside its prefix", async (stage) => {
     const program = stage.program();
     await stage.other.put("é/a", "1");
     program.afterNext("Range", () => stage.other.put("é/b", "2"));
@@ -324,7 +324,7 @@ describe("live", () => {
     assert.deepEqual([[...map], map.revision], [[["b", "2"]], 7]);
   });
 
-  testOnStage("it keeps its content through a long outage, and then reports each revision", async (stage) => {
+  testOnStage("a live map keeps its content through a long outage, and then reports each revision", async (stage) => {
     const program = stage.program();
     await stage.other.put("p/a", "1");
     const map = await program.client.live("p/");
@@ -342,7 +342,7 @@ describe("live", () => {
     assert.deepEqual(states, ["3: a,1 b,2", "4: a,2 b,2"]);
   });
 
-  testOnStage("it catches up if an outage prevents its watch, and its next read", async (stage) => {
+  testOnStage("a live map catches up after an outage that blocks both its watch and its next read", async (stage) => {
     const program = stage.program();
     await stage.other.put("p/gone", "{");
     program.afterNext("Range", () => void stage.sleep(40_000).then(program.cutOff()));
@@ -355,7 +355,7 @@ describe("live", () => {
     assert.deepEqual([map.isConnected, map.invalid.size, map.revision], [true, 0, 4]);
   });
 
-  testOnStage("its first read isn't retried through an outage, and a disposed map sends nothing", async (stage) => {
+  testOnStage("live does not retry its first read through an outage, and a disposed map sends no requests", async (stage) => {
     const program = stage.program();
     await (await program.client.live("p/"))[Symbol.asyncDispose]();
     program.cutOff();
@@ -365,7 +365,7 @@ describe("live", () => {
     assert.deepEqual(program.takeRequests(), []);
   });
 
-  testOnStage("it isn't connected while it reads again, and reports nothing if no key differs", async (stage) => {
+  testOnStage("a live map is disconnected while it reloads, and reports no change if no key differs", async (stage) => {
     const program = stage.program();
     const map = await program.client.live("p/");
     const seen: unknown[] = [];
@@ -377,7 +377,7 @@ describe("live", () => {
     assert.deepEqual([seen, map.isConnected, map.revision], [[false], true, 3]);
   });
 
-  testOnStage("a listener that an earlier one removes isn't called for the same revision", async (stage) => {
+  testOnStage("a live map listener that an earlier listener removes is not called for the same revision", async (stage) => {
     const map = await stage.other.live("p/");
     map.onChange(() => remove());
     const remove = map.onChange(never);

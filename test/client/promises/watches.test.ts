@@ -8,7 +8,7 @@ import { assertTime, testOnStage } from "./stage.ts";
 describe("a watcher", () => {
   for (const isBroken of [false, true]) {
     testOnStage(
-      `each option applies to its own watcher${isBroken ? ", also after it has resumed" : ""}`,
+      `each option applies to its own watcher${isBroken ? ", even after it has resumed" : ""}`,
       async (stage) => {
         const program = stage.program();
         await stage.other.put("a", "1");
@@ -45,7 +45,7 @@ describe("a watcher", () => {
     );
   }
 
-  testOnStage("while nothing happens, it learns the current revision every 4 s", async (stage) => {
+  testOnStage("an idle watcher receives a progress notification every 4 s", async (stage) => {
     const timesMs: number[] = [];
     for await (const { header, events } of stage.program().client.watch("quiet", { progressNotify: true })) {
       assert.deepEqual([events, header.revision], [[], 1 + timesMs.length]);
@@ -55,7 +55,7 @@ describe("a watcher", () => {
     assertTime((timesMs[2] ?? 0) - (timesMs[0] ?? 0), 7900, 200);
   });
 
-  testOnStage("it asks no more often while the program doesn't read the answers", async (stage) => {
+  testOnStage("a watcher does not request progress more often while its responses are unread", async (stage) => {
     const watcher = stage.program().client.watch("quiet", { progressNotify: true });
     await watcher.ready();
     await stage.sleep(21_000);
@@ -68,7 +68,7 @@ describe("a watcher", () => {
     assert.equal(answers, 5);
   });
 
-  testOnStage("the quiet watchers of a client ask together", async (stage) => {
+  testOnStage("a client's idle watchers request progress at the same time", async (stage) => {
     const { client } = stage.program();
     const answers: Promise<number>[] = [];
     for (const key of ["a", "b", "c"]) {
@@ -80,7 +80,7 @@ describe("a watcher", () => {
     assertTime(Math.max(...timesMs) - Math.min(...timesMs), 0);
   });
 
-  testOnStage("a quiet one resumes if the history covers the last 4 s", async (stage) => {
+  testOnStage("an idle watcher resumes after a compaction that keeps the last 4 s of history", async (stage) => {
     const program = stage.program();
     const watcher = program.client.watch("quiet");
     const first = watcher[Symbol.asyncIterator]().next();
@@ -95,7 +95,7 @@ describe("a watcher", () => {
   });
 
   testOnStage(
-    "it throws CompactedError instead of missing an event, with the revision at which to go on",
+    "a watcher throws CompactedError with the compaction revision instead of missing an event",
     async (stage) => {
       const program = stage.program();
       const watcher = program.client.watch("k");
@@ -111,7 +111,7 @@ describe("a watcher", () => {
   );
 
   testOnStage(
-    "it is interrupted within 8 s of silence, resumes within 4 s after a long outage, and at once after a short one",
+    "a watcher detects an outage within 8 s, and resumes within 4 s, or immediately after a brief disconnect",
     async (stage) => {
       const program = stage.program();
       const watcher = program.client.watch("k");
@@ -132,13 +132,13 @@ describe("a watcher", () => {
     },
   );
 
-  testOnStage("it fails to begin if no endpoint can be reached", async (stage) => {
+  testOnStage("watcher.ready() rejects if no endpoint can be reached", async (stage) => {
     const program = stage.program();
     program.cutOff();
     assertTime(await stage.timeOf(assert.rejects(program.client.watch("k").ready(), { code: "unavailable" })), 2000);
   });
 
-  testOnStage("its signal, close, disposal and leaving the loop each end it, and no other", async (stage) => {
+  testOnStage("a signal, close(), disposal and breaking the loop each end only their own watcher", async (stage) => {
     const program = stage.program();
     const cancel = new AbortController();
     const watch = (signal?: AbortSignal) => program.client.watch("k", { startRevision: 2, signal });
@@ -162,7 +162,7 @@ describe("a watcher", () => {
   });
 
   testOnStage(
-    "it leaves a member without a leader, unless requireLeader is false",
+    "a watcher fails over from a member without a leader, unless requireLeader is false",
     async (stage) => {
       const watch = async (options: WatchOptions) => {
         const watcher = stage.program().client.watch("k", options);
@@ -181,8 +181,8 @@ describe("a watcher", () => {
   );
 });
 
-describe("a history", () => {
-  testOnStage("has the previous states, and ends at the revision of its start", async (stage) => {
+describe("client.history", () => {
+  testOnStage("history includes previous values, and ends at the revision that was current when it started", async (stage) => {
     const program = stage.program();
     for (const value of ["1", "2"]) await stage.other.put("k", value);
     await stage.other.put("other", "");
@@ -190,7 +190,7 @@ describe("a history", () => {
     assert.deepEqual(eventsOf(await collect(program.client.history("k"))), ["put k=1", "put k=2 after 1"]);
   });
 
-  testOnStage("ends early, without an error, when its signal aborts or the client closes", async (stage) => {
+  testOnStage("history ends early, without an error, when its signal aborts or the client closes", async (stage) => {
     await stage.other.put("k", "1");
     for (const how of ["signal", "close"]) {
       const program = stage.program();

@@ -8,7 +8,7 @@ import { type Backend, Testbed, type Transport } from "./testbed.ts";
 
 /** The tests that also run on etcd. */
 export function portableElectTests(start: () => Promise<Backend>): void {
-  test("elect settles as its duty does, and the next candidate leads", async () => {
+  test("elect settles with its callback's outcome, and the next candidate becomes the leader", async () => {
     await using backend = await start();
     const [client, name] = [backend.client(), "elect/settled"];
     const log: string[] = [];
@@ -29,7 +29,7 @@ export function portableElectTests(start: () => Promise<Backend>): void {
     assert.deepEqual([log, await queueOf(client, name)], [["first ends", "second has the greater token: true"], []]);
   });
 
-  test("a duty that rejects after a loss gets another turn, and one that returns doesn't", async () => {
+  test("after losing leadership, elect reruns a callback that throws, but not a callback that returns", async () => {
     await using backend = await start();
     const [client, name] = [backend.client(), "elect/lost"];
     const log: unknown[] = [];
@@ -45,7 +45,7 @@ export function portableElectTests(start: () => Promise<Backend>): void {
     assert.deepEqual([result, log], ["result", [turn, turn]]);
   });
 
-  test("a cancelled duty keeps the lock until it returns; then elect releases it, and rejects", async () => {
+  test("a cancelled elect holds the lock until its callback returns, then releases the lock and rejects", async () => {
     await using backend = await start();
     const [client, name] = [backend.client(), "elect/cancelled"];
     const [cancel, reason] = [new AbortController(), new Error("enough")];
@@ -77,7 +77,7 @@ export function electTests(transport: Transport): void {
     assert.equal(turns, 1);
   });
 
-  test("a candidate whose lease ends queues again; a cancelled one leaves", async () => {
+  test("an elect candidate rejoins the queue if its lease is revoked, and leaves if it is cancelled", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const lock = await client.lock("name");

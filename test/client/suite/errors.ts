@@ -5,7 +5,7 @@ import { op, RpcError } from "../../../src/client/index.ts";
 import { Testbed, type Transport } from "./testbed.ts";
 
 export function errorTests(transport: Transport): void {
-  test("a refusal has etcd's code and text, and names the call", async () => {
+  test("a rejected call's error has etcd's code and message, and names the call", async () => {
     await using testbed = await Testbed.start(transport);
     await assert.rejects(testbed.client().put("k", "v", { lease: 5n }), {
       name: "RpcError",
@@ -15,7 +15,7 @@ export function errorTests(transport: Transport): void {
     });
   });
 
-  test("a write whose answer is lost is indeterminate, and is applied once", async (t) => {
+  test("a write whose response is lost is indeterminate, and is applied once", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     testbed.loseNextWriteAnswer(t);
@@ -23,14 +23,14 @@ export function errorTests(transport: Transport): void {
     assert.equal((await client.getKey("k"))?.version, 1);
   });
 
-  test("a write that reaches no member fails for certain", async () => {
+  test("a write that reaches no member fails definitively", async () => {
     await using testbed = await Testbed.start(transport);
     testbed.cluster.at(0).crash();
     const write = testbed.client({ dialTimeoutMs: 100 }).put("k", "v");
     await assert.rejects(write, { name: "RpcError", code: "unavailable", message: /^no endpoint can be reached; / });
   });
 
-  test("every method is cancelled by its signal, before anything is sent if it is aborted already", async () => {
+  test("every method rejects without sending a request if its signal is already aborted", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const { cluster, maintenance } = client;

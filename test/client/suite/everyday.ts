@@ -21,7 +21,7 @@ export function portableEverydayTests(start: () => Promise<Backend>): void {
     await assert.rejects(values, /^SyntaxError: the value of "list\/999" is not JSON/);
   });
 
-  test("increments of two clients each get their own number, and only the first sets the TTL", async () => {
+  test("concurrent increments return distinct values, and only the first increment sets the TTL", async () => {
     await using backend = await start();
     const [client, other] = [backend.client(), backend.client()];
     assert.equal(await client.increment("hits", { by: -1, ttlSeconds: 500 }), -1);
@@ -35,7 +35,7 @@ export function portableEverydayTests(start: () => Promise<Backend>): void {
     assert.equal(await client.increment("hits"), 1);
   });
 
-  test("withExpiry gives the end of the window, which later increments don't move", async () => {
+  test("withExpiry returns the counter's expiry time, which later increments do not extend", async () => {
     await using backend = await start();
     const client = backend.client();
     const beganMs = Date.now();
@@ -51,7 +51,7 @@ export function portableEverydayTests(start: () => Promise<Backend>): void {
     assert.equal(await client.increment("plain", { withExpiry: false }), 2);
   });
 
-  test("increment writes nothing that it can't count exactly", async () => {
+  test("increment rejects non-integer values and unsafe results without writing", async () => {
     await using backend = await start();
     const client = backend.client();
     await assert.rejects(client.increment("n", { by: 0.5 }), /by must be a safe integer/);

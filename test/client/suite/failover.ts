@@ -5,7 +5,7 @@ import { Testbed, type Transport } from "./testbed.ts";
 
 export function failoverTests(transport: Transport): void {
   for (const fault of ["crash", "stop"] as const) {
-    test(`after a ${fault} of the member in use, calls, a watch and a lock continue at another one`, async () => {
+    test(`calls, watches and locks fail over after a ${fault} of the connected member`, async () => {
       await using testbed = await Testbed.start(transport, { size: 3 });
       // A follower comes first: losing it needs no election.
       const client = testbed.client({ endpoints: testbed.route.options.endpoints.toReversed() });

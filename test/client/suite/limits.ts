@@ -15,7 +15,7 @@ export function portableLimitTests(start: () => Promise<Backend>): void {
     stack: advice,
   });
 
-  test("a request beyond a limit is refused with etcd's text, and advice that names its size and the flag", async () => {
+  test("an oversized request is rejected with etcd's message, and advice that names its size and the flag", async () => {
     await using backend = await start();
     const client = backend.client();
     const wide = client.transaction(async (tx) => {
@@ -25,20 +25,20 @@ export function portableLimitTests(start: () => Promise<Backend>): void {
     await assert.rejects(wide, refusal(TOO_MANY, /has 129; .*--max-txn-ops.*128.*: 1, written: 129/));
     await assert.rejects(
       client.put("k", Buffer.alloc(1_600_000)),
-      refusal("etcdserver: request is too large", /it has 1600007 bytes.*--max-request-bytes.*1572864/),
+      refusal("etcdserver: request is too large", /the request has 1600007 bytes.*--max-request-bytes.*1572864/),
     );
     const huge = client.transaction((tx) => tx.put("k", Buffer.alloc(2_100_000)));
     await assert.rejects(
       huge,
       refusal(
         /^grpc: received message larger than max \(\d+ vs\. \d+\)$/,
-        /it has 21000\d\d bytes/,
+        /the request has 21000\d\d bytes/,
         "resource-exhausted",
       ),
     );
   });
 
-  test("a deep transaction is applied or refused, and never overflows the stack", async () => {
+  test("a deeply nested transaction is applied or rejected without a stack overflow", async () => {
     await using backend = await start();
     const client = backend.client();
     const commit = (levels: number) => {

@@ -9,7 +9,7 @@ import { withUsers } from "./users.ts";
 
 /** The tests that also run on etcd. */
 export function portableLiveTests(start: () => Promise<Backend>): void {
-  test("live shows each revision whole, and moves values that don't parse to `invalid`", async () => {
+  test("live applies each revision atomically, and moves values that don't parse to `invalid`", async () => {
     await using backend = await start();
     const client = backend.client();
     await client.put("lïve0", "beyond the prefix");
@@ -70,7 +70,7 @@ export function portableLiveTests(start: () => Promise<Backend>): void {
 }
 
 export function liveTests(transport: Transport): void {
-  test("after a compaction it reads again, and reports only the keys that differ", async () => {
+  test("a live map reloads after a compaction, and reports only the keys that differ", async () => {
     await using testbed = await Testbed.start(transport);
     const [writer, route] = [testbed.client(), await testbed.addRoute()];
     for (const key of ["same", "rewritten", "changed", "deleted", "broken"]) await writer.put(key, "[1]");
@@ -94,7 +94,7 @@ export function liveTests(transport: Transport): void {
     await reach(map, await writer.put("later", "1"));
   });
 
-  test("a revoked permission aborts `failed` and freezes the map; a refused first read rejects", async () => {
+  test("a revoked permission freezes a live map and aborts `failed`, and makes a new live call reject", async () => {
     await using testbed = await Testbed.start(transport);
     const { root, ann } = await withUsers(testbed);
     await using map = await ann.live("app/");
@@ -131,7 +131,7 @@ export function liveTests(transport: Transport): void {
     assert.deepEqual([heard, map.isConnected], [["a"], true]);
   });
 
-  test("disposal, the signal and closing the client stop the updates, and are no failure", async () => {
+  test("disposal, a signal and closing the client each stop a live map without aborting `failed`", async () => {
     await using testbed = await Testbed.start(transport);
     const [client, closed, cancel] = [testbed.client(), testbed.client(), new AbortController()];
     const maps = [await client.live(""), await client.live("", { signal: cancel.signal }), await closed.live("")];
@@ -144,7 +144,7 @@ export function liveTests(transport: Transport): void {
     await assert.rejects(client.live("", { signal: cancel.signal }), { code: "cancelled" });
   });
 
-  test("a slow `parse` lets the event loop run, which never sees a part of a transaction", async () => {
+  test("a live map yields to the event loop during a slow `parse`, but never exposes a partial transaction", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const sizes = new Set<number>();

@@ -32,7 +32,7 @@ export function portableLockNameTests(start: () => Promise<Backend>): void {
     });
   }
 
-  test("data under the name of an election is never its leader", async () => {
+  test("a data key under an election's prefix is never reported as the leader", async () => {
     await using backend = await start();
     const [client, name] = [backend.client(), "names/election"];
     await putData(client, 40, (at) => `${name}/${at}`);
@@ -50,7 +50,7 @@ export function portableLockNameTests(start: () => Promise<Backend>): void {
     });
   });
 
-  test("a put that detaches a lock's key from its lease ends the lock for its holder and its waiter", async () => {
+  test("detaching a lock's key from its lease passes the lock from its holder to the next waiter", async () => {
     await using backend = await start();
     const client = backend.client();
     await using lock = await client.lock("names/detached");

@@ -80,7 +80,7 @@ export function lockTests(transport: Transport): void {
     await (await waiting).release();
   });
 
-  test("so does the observer of an election", async (t) => {
+  test("an election observer survives an outage that is longer than the request timeout", async (t) => {
     await using testbed = await Testbed.start(transport);
     const one = testbed.client();
     const route = await testbed.addRoute();
@@ -99,7 +99,7 @@ export function lockTests(transport: Transport): void {
     assert.equal((await next).value?.text, "second");
   });
 
-  test("tryLock doesn't wait, and lockHolder names the holder's process and start", async () => {
+  test("tryLock doesn't wait, and lockHolder names the holder's process and acquisition time", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const before = Date.now();
@@ -113,7 +113,7 @@ export function lockTests(transport: Transport): void {
     assert.equal(await client.lockHolder("name"), undefined);
   });
 
-  test("a lock whose key is deleted is lost, and nothing is written under it any more", async () => {
+  test("a lock whose key is deleted is lost, and writes guarded by lock.held fail", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const lock = await client.lock("name");
@@ -159,7 +159,7 @@ export function lockTests(transport: Transport): void {
     assert.equal((await testbed.client().lockHolder("name"))?.holder, "worker-1");
   });
 
-  test("a grant whose answer is lost is retried with the same id, and creates one lease", async (t) => {
+  test("a lease grant whose response is lost is retried with the same id, and creates one lease", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const commands = testbed.loseNextWriteAnswer(t);

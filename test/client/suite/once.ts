@@ -47,7 +47,7 @@ export function portableOnceTests(start: () => Promise<Backend>): void {
       }
     });
 
-    test(`once, ${ifInterrupted}: a job that throws ${ifInterrupted === "skip" ? "stays done" : "runs again"}`, async () => {
+    test(`once, ${ifInterrupted}: a job that throws ${ifInterrupted === "skip" ? "is not rerun" : "runs again"}`, async () => {
       await using backend = await start();
       const [client, key] = [backend.client(), `once/thrown-${ifInterrupted}`];
       const options = { ifInterrupted, keepSeconds: Number.POSITIVE_INFINITY };
@@ -74,7 +74,7 @@ export function portableOnceTests(start: () => Promise<Backend>): void {
     assert.deepEqual(result, { ran: true, value: [{ ran: true, value: true }, false] });
   });
 
-  test("once, rerun: others wait, and one takes over when the runner loses its lock; both have run", async () => {
+  test("once, rerun: a waiting caller also runs the job if the first caller loses its lock", async () => {
     await using backend = await start();
     const [client, key] = [backend.client(), "once/taken-over"];
     const options = { ifInterrupted: "rerun", keepSeconds: Number.POSITIVE_INFINITY } as const;
@@ -96,7 +96,7 @@ export function portableOnceTests(start: () => Promise<Backend>): void {
 
 export function onceTests(transport: Transport): void {
   for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
-    test(`a claim whose response is lost is recognized, with keepSeconds ${keepSeconds}`, async (t) => {
+    test(`once recognizes its own claim after a lost response, with keepSeconds ${keepSeconds}`, async (t) => {
       await using testbed = await Testbed.start(transport);
       const client = testbed.client();
       const txn = client.txn.bind(client);
@@ -114,7 +114,7 @@ export function onceTests(transport: Transport): void {
     });
   }
 
-  test("below cluster version 5, a lease that ends between its grant and the claim is replaced", async (t) => {
+  test("below cluster version 5, once replaces a lease that expires between its grant and the claim", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     t.mock.getter(testbed.cluster.at(0).member, "clusterVersion", () => 4);
@@ -124,7 +124,7 @@ export function onceTests(transport: Transport): void {
     assert.equal((await client.leaseTime((await client.getKey("k"))?.lease ?? 0n)).grantedTtlSeconds, 60);
   });
 
-  test("rerun: a job that returns after its lock was lost, or after a cancellation, is done", async () => {
+  test("once, rerun: a job that returns after a lost lock or a cancellation is recorded as complete", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const cancel = new AbortController();
@@ -146,7 +146,7 @@ export function onceTests(transport: Transport): void {
     );
   });
 
-  test("skip: cancelling and closing abort the job's signal, and the call still settles as the job does", async () => {
+  test("once, skip: cancelling or closing aborts the job's signal, and the call returns the job's result", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const cancel = new AbortController();
@@ -159,7 +159,7 @@ export function onceTests(transport: Transport): void {
     await assert.rejects(client.once("c", never), { code: "cancelled", message: "the client is closed" });
   });
 
-  test("skip: a claim that arrives after its call was cancelled is refused", async (t) => {
+  test("once, skip: a claim that arrives after its call was cancelled is rejected", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const cancel = new AbortController();
@@ -180,7 +180,7 @@ export function onceTests(transport: Transport): void {
     assert.deepEqual(await client.once("k", job), RAN);
   });
 
-  test("the key expires with a signal, and with null in its place", async () => {
+  test("once sets its key's TTL both with a signal and with signal: null", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     for (const [key, signal] of Object.entries({ given: new AbortController().signal, none: null as never })) {
@@ -189,7 +189,7 @@ export function onceTests(transport: Transport): void {
     }
   });
 
-  test("wrong arguments are refused before the key is claimed", async () => {
+  test("once rejects invalid arguments before it claims the key", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     for (const keepSeconds of [0, -1, Number.NaN, 1e10]) {

@@ -15,7 +15,7 @@ import { portableShortCutTests } from "./short-cuts.ts";
 import type { Backend } from "./testbed.ts";
 
 export function portableTests(start: () => Promise<Backend>): void {
-  test("keys, ranges and transactions", async () => {
+  test("the client puts, gets and deletes keys and ranges, and commits transactions", async () => {
     await using backend = await start();
     const client = backend.client();
     const first = await client.put("kv/a", "1");
@@ -116,7 +116,7 @@ export function portableTests(start: () => Promise<Backend>): void {
     assert.equal(await client.getKey("leased"), undefined);
   });
 
-  test("answers and events of several megabytes arrive whole", async () => {
+  test("responses and watch events of several megabytes arrive intact", async () => {
     await using backend = await start();
     const client = backend.client();
     const values = Array.from({ length: 5 }, (_, at) => Buffer.alloc(1_000_000, `${at}, and so on; `));

@@ -6,7 +6,7 @@ import { eventually } from "../../support/eventually.ts";
 import type { Backend } from "./testbed.ts";
 
 export function portableShortCutTests(start: () => Promise<Backend>): void {
-  test("update and a transaction give each key a lease of its own, and a conflict leaves none", async () => {
+  test("update and transaction give each key with a TTL its own lease, and a conflict leaks no lease", async () => {
     await using backend = await start();
     const client = backend.client();
     const earlier = await client.leases();
@@ -35,7 +35,7 @@ export function portableShortCutTests(start: () => Promise<Backend>): void {
     assert.equal((await txn.commit()).succeeded, false);
   });
 
-  test("locks in quick succession have keys of their own, and each release ends its lease", async () => {
+  test("locks acquired in quick succession have distinct keys, and each release revokes its lease", async () => {
     await using backend = await start();
     const client = backend.client();
     const keys = new Set<string>();
@@ -49,7 +49,7 @@ export function portableShortCutTests(start: () => Promise<Backend>): void {
     assert.equal(keys.size, 8);
   });
 
-  test("revoking the lease of the previous value spares a key that was put with a TTL", async () => {
+  test("revoking the previous value's lease does not delete a key that was put again with a TTL", async () => {
     await using backend = await start();
     const client = backend.client();
     await client.put("login", "first", { ttlSeconds: 100 });

@@ -15,7 +15,7 @@ import { watchTests } from "./watches.ts";
 /** Declares all tests of the suite for one transport. */
 export function describeClient(name: string, transport: Transport): void {
   describe(name, () => {
-    describe("as with etcd", () => portableTests(() => Testbed.start(transport)));
+    describe("behavior shared with etcd", () => portableTests(() => Testbed.start(transport)));
     describe("update and transaction", () => transactionTests(transport));
     describe("watches", () => watchTests(transport));
     describe("leases, locks and elections", () => lockTests(transport));

@@ -7,7 +7,7 @@ import { Testbed, type Transport } from "./testbed.ts";
 const WORKERS = 20;
 
 export function transactionTests(transport: Transport): void {
-  test("20 programs count to 100 together: no increment is lost, and few are retried", async () => {
+  test("concurrent updates from 20 clients lose no increment and need few retries", async () => {
     await using testbed = await Testbed.start(transport);
     let tries = 0;
     await Promise.all(

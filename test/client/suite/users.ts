@@ -6,7 +6,7 @@ import type { Client } from "../../../src/client/index.ts";
 import { Testbed, type Transport } from "./testbed.ts";
 
 export function userTests(transport: Transport): void {
-  test("signs in by itself, for calls, watches and leases, and again when a token is invalid", async () => {
+  test("the client authenticates automatically for calls, watches and leases, and refreshes an invalid token", async () => {
     await using testbed = await Testbed.start(transport);
     const { root, ann } = await withUsers(testbed);
     await ann.put("app/a", "1");
@@ -25,7 +25,7 @@ export function userTests(transport: Transport): void {
     watcher.close();
   });
 
-  test("the history of a key ends for a user with a password, though other keys changed later", async () => {
+  test("history completes for an authenticated user, even if other keys changed later", async () => {
     await using testbed = await Testbed.start(transport);
     const { ann } = await withUsers(testbed);
     await ann.put("app/a", "1");
@@ -36,7 +36,7 @@ export function userTests(transport: Transport): void {
     assert.deepEqual([values, signal.aborted], [["1"], false]);
   });
 
-  test("one client manages users and roles; a wrong password is an error of the call", async () => {
+  test("the client manages users and roles, and a call with a wrong password fails", async () => {
     await using testbed = await Testbed.start(transport);
     const { root, ann } = await withUsers(testbed);
     const { auth } = root;
@@ -58,13 +58,13 @@ export function userTests(transport: Transport): void {
     assert.deepEqual([await auth.users(), await auth.roles()], [["root"], []]);
   });
 
-  test("credentials do no harm while authentication is off", async () => {
+  test("a client with credentials works while authentication is disabled", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client({ credentials: { user: "ann", password: "x" } });
     await client.put("a", "1");
   });
 
-  test("a backup signs in again when its token is invalid, but not when its user is denied", async () => {
+  test("a snapshot call reauthenticates after an invalid token, but fails if permission is denied", async () => {
     await using testbed = await Testbed.start(transport);
     const { root, ann } = await withUsers(testbed);
     const backUp = (client: Client) => Readable.from(client.maintenance.snapshot()).toArray();

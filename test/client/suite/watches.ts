@@ -6,7 +6,7 @@ import { collect } from "../../support/collect.ts";
 import { Testbed, type Transport } from "./testbed.ts";
 
 export function watchTests(transport: Transport): void {
-  test("a quiet watch requests its progress, and so survives a compaction and a broken connection", async () => {
+  test("an idle watch requests progress notifications, and so survives a compaction and a disconnect", async () => {
     await using testbed = await Testbed.start(transport);
     const route = await testbed.addRoute();
     const client = testbed.client(route.options);
@@ -25,7 +25,7 @@ export function watchTests(transport: Transport): void {
     end.abort();
   });
 
-  test("the history of a key: every change since the last compaction, up to now", async () => {
+  test("history returns every change of a key since the last compaction", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const changes = async (key: string, options = {}) => {

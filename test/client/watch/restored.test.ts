@@ -34,7 +34,7 @@ async function watchOn(answer: {
   return undefined;
 }
 
-test("a watch ends when the cluster has another id, or a revision below what was seen", async () => {
+test("a watch throws RestoredError if the cluster ID changes or the revision goes backwards", async () => {
   const isRestored = (error: unknown): boolean => error instanceof RestoredError && error instanceof CompactedError;
   await assert.rejects(watchOn({ clusterId: 2n, revision: 40n, linearizable: 40n }), isRestored);
   await assert.rejects(watchOn({ clusterId: 1n, revision: 5n, linearizable: 6n }), {
@@ -45,7 +45,7 @@ test("a watch ends when the cluster has another id, or a revision below what was
   });
 });
 
-test("a watch goes on at a member that lags", async () => {
+test("a watch resumes on a lagging member", async () => {
   assert.equal(await watchOn({ clusterId: 1n, revision: 5n, linearizable: 26n }), 30);
 });
 
@@ -70,7 +70,7 @@ test("an observer gets the leader of a restored cluster, though its revision is 
   assert.deepEqual([(await leaders.next()).value?.text, (await leaders.next()).value?.text], ["old", "new"]);
 });
 
-test("a live map goes back to the restored keys, also to one whose revision was reused", async () => {
+test("a live map reloads after a restore, including a key whose revision was reused", async () => {
   const kv = (key: string, value: string) => ({ key: Buffer.from(key), value: Buffer.from(value), modRevision: 4n });
   let cluster = { header: { clusterId: 1n, revision: 25n }, kvs: [kv("a", "old"), kv("b", "same"), kv("c", "gone")] };
   const streams: WatchStream[] = [];

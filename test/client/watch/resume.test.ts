@@ -36,7 +36,7 @@ async function revisions(watcher: Watcher, count: number): Promise<readonly (rea
   return groups;
 }
 
-test("a message that cannot be read ends its stream, and not the program", async (t) => {
+test("an undecodable watch response fails the watch without crashing the process", async (t) => {
   const server = http2.createServer();
   t.after(() => server.close());
   server.on("stream", (stream) => {
@@ -46,10 +46,10 @@ test("a message that cannot be read ends its stream, and not the program", async
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
   await using client = new Client({ endpoints: [`127.0.0.1:${port}`], requestTimeoutMs: 2000 });
-  await assert.rejects(client.watch("k").ready(), { code: "internal", message: /the answer cannot be read/ });
+  await assert.rejects(client.watch("k").ready(), { code: "internal", message: /the response cannot be decoded/ });
 });
 
-test("after a loss the watch resumes at the first revision that was not delivered", async () => {
+test("after a disconnect, a watch resumes at the first undelivered revision", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -86,7 +86,7 @@ test("a watch that begins while there is no leader waits for one, as a get does"
   assert.deepEqual(starts, [0n, 0n]);
 });
 
-test("a quiet watch resumes after its last progress notification, which the program doesn't see", async () => {
+test("an idle watch resumes after its last progress notification, which is hidden from the application", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       const { value } = stream.request.requestUnion;
@@ -106,7 +106,7 @@ test("a quiet watch resumes after its last progress notification, which the prog
   assert.deepEqual(starts, [0n, 51n]);
 });
 
-test("a loss before the first event loses nothing that came after the creation", async () => {
+test("a watch that disconnects before its first event resumes from its creation revision", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -123,7 +123,7 @@ test("a loss before the first event loses nothing that came after the creation",
   assert.deepEqual(starts, [0n, 11n]);
 });
 
-test("events that a member repeats are dropped", async () => {
+test("a watch drops duplicate events", async () => {
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 10n } });
     stream.send({ header: { revision: 12n }, events: [at(11n), at(12n)] });
@@ -136,7 +136,7 @@ test("events that a member repeats are dropped", async () => {
   assert.deepEqual(await revisions(client.watch("k"), 4), [[11, 12], [13], [14]]);
 });
 
-test("neither repeated events nor a lagging member's progress move the position back", async () => {
+test("neither duplicate events nor a lagging member's progress move a watch's resume revision back", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -156,7 +156,7 @@ test("neither repeated events nor a lagging member's progress move the position 
   assert.deepEqual(starts, [0n, 13n]);
 });
 
-test("fragments are delivered together; an incomplete message is requested again", async () => {
+test("a watch reassembles fragments, and requests an incomplete response again", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -176,13 +176,13 @@ test("fragments are delivered together; an incomplete message is requested again
   assert.deepEqual(starts, [0n, 11n]);
 });
 
-test("only members that never report progress ahead of events are asked for it", () => {
+test("hasReliableProgress accepts only etcd versions that never report progress ahead of events", () => {
   const trusted = ["3.4.25", "3.4.31", "3.5.8", "3.5.21", "3.6.0", "4.0.0"];
   assert.deepEqual(trusted.filter(hasReliableProgress), trusted);
   assert.deepEqual(["3.3.99", "3.4.23", "3.5.7", "", "unknown"].filter(hasReliableProgress), []);
 });
 
-test("a message without events says how far the watch has come", async () => {
+test("a progress notification advances a watch's resume revision", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -212,7 +212,7 @@ test("a watch whose next revision was compacted throws, and names the oldest rem
   });
 });
 
-test("a watch that members refuse ends with their reason", async () => {
+test("a rejected watch fails with the server's reason and is not retried", async () => {
   const { member, starts } = await memberPlaying((stream) => {
     const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     stream.send({ created: true, canceled: true, watchId: -1n, cancelReason });
@@ -225,7 +225,7 @@ test("a watch that members refuse ends with their reason", async () => {
   assert.equal(starts.length, 1);
 });
 
-test("a watcher that is closed ends without an error, also while it waits", async () => {
+test("closing a watcher that is waiting for events ends it without an error", async () => {
   const { member } = await memberPlaying((stream) => stream.send({ created: true, header: { revision: 10n } }));
   await using _member = member;
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -235,7 +235,7 @@ test("a watcher that is closed ends without an error, also while it waits", asyn
   assert.deepEqual(await revisions(watcher, 1), []);
 });
 
-test("a slow consumer gets everything, 20 MB late", async () => {
+test("a slow watch consumer receives all events of a 20 MB backlog", async () => {
   const value = new Uint8Array(100_000);
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 1n } });
