@@ -1,4 +1,4 @@
-// How a program understands its member: by codes, or by the sentences of earlier releases.
+// Tests how an application classifies its member's reports: by code, or by message text for older releases.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { MemberProcess } from "./member-process.ts";

@@ -1,4 +1,4 @@
-// The options of `open`: the flags that they become, and those that are refused.
+// Tests how the options of `open` are validated and converted to server flags.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
-// The moments at which the package's programs fill their code cache. test/scripts/cached-start.e2e.test.ts tests the
-// cache.
+// Tests when the package's programs write their code cache. test/scripts/cached-start.e2e.test.ts tests the cache
+// itself.
 import assert from "node:assert/strict";
 import { cpSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -23,7 +23,10 @@ function newUser(): { readonly env: NodeJS.ProcessEnv; readonly inheritsEnv: fal
   };
 }
 
-/** The programs in a user's cache. A directory of Node's own cache would be listed too: it trusts any file. */
+/**
+ * Lists the programs in a user's code cache. The list would also reveal any use of Node's own compile cache, which
+ * trusts any file that it finds.
+ */
 function cachedIn(home: string): readonly string[] {
   return globSync(".cache/keelson/*/*", { cwd: home })
     .map((file) => path.basename(file).replace(/-[0-9a-f]+$/, ""))

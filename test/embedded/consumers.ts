@@ -1,4 +1,4 @@
-// A project with the tools that are locked in consumers/.
+// A test project with the third-party tools that are pinned in consumers/.
 import assert from "node:assert/strict";
 import { cpSync, globSync } from "node:fs";
 import path from "node:path";
@@ -7,7 +7,7 @@ import { RunningProgram } from "../support/run-program.ts";
 
 export const consumers = path.join(workshop, "consumers");
 
-/** Installs them in the background, and returns a function that waits for that. */
+/** Installs the tools in the background, and returns a function that waits for the installation. */
 export function installConsumers(): () => Promise<void> {
   cpSync(path.join(import.meta.dirname, "consumers"), consumers, { recursive: true });
   const words = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];
@@ -15,7 +15,7 @@ export function installConsumers(): () => Promise<void> {
   return async () => assert.equal(await install.ended(), 0, install.output);
 }
 
-/** The shortest path in its node_modules that matches: variants for other systems have longer names. */
+/** Returns the shortest matching path in the project's node_modules. Variants for other platforms have longer names. */
 export function toolIn(pattern: string): string {
   const cwd = path.join(consumers, "node_modules");
   const [found] = globSync(pattern, { cwd }).sort((one, other) => one.length - other.length);

@@ -1,4 +1,5 @@
-// One copy of a service for hosts.e2e.test.ts. It writes keys until SIGTERM, prints the acknowledged ones, and lists all keys on request.
+// One instance of a service, for hosts.e2e.test.ts. It writes keys until SIGTERM, prints the acknowledged keys, and
+// lists all keys on request.
 import { setTimeout as delay } from "node:timers/promises";
 import { open } from "keelson/embedded";
 

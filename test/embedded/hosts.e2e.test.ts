@@ -1,4 +1,4 @@
-// Three copies of a service with an embedded member each, on hosts of their own.
+// Tests three instances of a service on separate hosts, each with an embedded member.
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import path from "node:path";
@@ -37,7 +37,7 @@ function acknowledgedBy({ stdout }: RunningProgram): string[] {
 }
 
 class Service {
-  /** Every copy that has run. */
+  /** Every instance that has been started. */
   readonly history: RunningProgram[] = [];
   readonly #network: Network;
   readonly #machines = new Map<Name, Machine>();
@@ -60,7 +60,7 @@ class Service {
     this.history.push(copy);
   }
 
-  /** Resolves when each of these copies has got further writes acknowledged. */
+  /** Resolves when more writes have been acknowledged for each of these instances. */
   async writes(...names: readonly Name[]): Promise<void> {
     const grows = (name: Name): Promise<unknown> => {
       const before = acknowledgedBy(this.copy(name)).length;
@@ -70,8 +70,8 @@ class Service {
   }
 
   /**
-   * `kill -9` of the program, and of its member, too, as when a container is killed. Resolves when the member has
-   * exited.
+   * Sends SIGKILL to the application. With `withMember`, also kills its member, as when a container is killed. Resolves
+   * when the member has exited.
    */
   async kill(name: Name, { withMember }: { readonly withMember: boolean }): Promise<void> {
     const [member = assert.fail("no member")] = childrenOf(this.copy(name).pid);

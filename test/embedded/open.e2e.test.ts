@@ -1,4 +1,4 @@
-// keelson/embedded with real processes: the life of a member, its failures, and what it leaves behind.
+// Tests keelson/embedded with real processes: a member's lifecycle, failures and cleanup.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
@@ -14,7 +14,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Client, clusterOf, IndeterminateError, linux, logOf, open, SECRET, start } from "./programs.ts";
 import { childrenOf, hasExited } from "./project.ts";
 
-/** The only member of a program, by default of this one. */
+/** Returns the PID of a process's only member. Defaults to the test process. */
 function memberOf(pid: number | undefined = process.pid): number {
   const [member, ...others] = childrenOf(pid);
   assert.ok(member !== undefined && others.length === 0);
@@ -202,7 +202,7 @@ test("a member that is stopping doesn't warn that its peers are gone", linux, as
   await Promise.all([a.ready(), b.ready()]);
   await eventually("a is connected", () => log().includes("connected to peer"));
   const before = log().length;
-  process.kill(member, "SIGSTOP"); // it finds b gone before it learns that it must stop
+  process.kill(member, "SIGSTOP"); // so that member a sees b disconnect before its own stop request
   await b.stop();
   const stopped = a.stop();
   process.kill(member, "SIGCONT");

@@ -1,4 +1,4 @@
-// The programs of docs/use/embedded.md run as they stand there. installed.ts runs its code for Next.js.
+// Runs the examples in docs/use/embedded.md. installed.ts runs the Next.js examples.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";

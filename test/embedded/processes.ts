@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import path from "node:path";
 
-/** The members of a directory, and the candidates for it. */
+/** Returns the PIDs of all member processes for a directory, including those that have not acquired its lock. */
 export function processesIn(dir: string): number[] {
   const wordsOf = (pid: number) => orEmpty(() => readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0"));
   return readdirSync("/proc")
@@ -11,7 +11,10 @@ export function processesIn(dir: string): number[] {
     .filter((pid) => pid > 0 && wordsOf(pid).includes(`--data-dir=${dir}`));
 }
 
-/** The processes that have the store open. Each is checked twice, so that a successor doesn't count as a second. */
+/**
+ * Returns the processes that have the store open. Each is checked twice, so that an exiting member and its successor
+ * are not both counted.
+ */
 export function membersIn(dir: string): number[] {
   const hasStore = (pid: number) =>
     orEmpty(() => readdirSync(`/proc/${pid}/fd`))
@@ -26,7 +29,7 @@ export function memberIn(dir: string): number {
   return member;
 }
 
-/** A process may exit at any moment. */
+/** Returns an empty list if `read` throws, because a process may exit while its /proc entry is being read. */
 function orEmpty(read: () => string[]): string[] {
   try {
     return read();

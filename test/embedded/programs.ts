@@ -1,4 +1,4 @@
-// The bundled `open`, in this process and in programs of their own.
+// Helpers for calling the bundled `open`, both in the test process and in child processes.
 import path from "node:path";
 import type { TestContext } from "node:test";
 import type * as embedded from "../../src/embedded/index.ts";
@@ -20,7 +20,7 @@ export async function clusterOf(...names: readonly string[]): Promise<Record<str
   return Object.fromEntries(names.map((name, at) => [name, `127.0.0.1:${ports[at]}`]));
 }
 
-/** Starts a program that has `open`, and a directory for temporary files of its own. */
+/** Runs `code` in a child process that imports `open` and has its own temporary directory. */
 export function start(code: string, env: NodeJS.ProcessEnv = {}): RunningProgram & { readonly temporary: string } {
   const temporary = temporaryDirectory();
   const words = ["--input-type=module", "-e", `import { open } from "keelson/embedded";\n${code}`];

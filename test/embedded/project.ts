@@ -1,5 +1,5 @@
-// A project that has the package's bundles, without the time that packing and installing take. installed.ts tests the
-// real installation.
+// A test project that contains the package's bundles, which is faster than packing and installing the package.
+// installed.ts tests the real installation.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
@@ -24,7 +24,7 @@ export function childrenOf(pid: number | undefined): number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ").filter(Boolean).map(Number);
 }
 
-/** A process without a parent that reaps it stays as a zombie. */
+/** Returns true if the process is gone or is a zombie, as happens when no parent reaps it. */
 export function hasExited(pid: number): boolean {
   try {
     return /\) [ZX] /.test(readFileSync(`/proc/${pid}/stat`, "utf8"));

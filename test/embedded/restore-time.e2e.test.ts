@@ -1,4 +1,4 @@
-// The TTLs of keys run on between a backup and its restore.
+// Tests that key TTLs keep counting down between a backup and its restore.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";

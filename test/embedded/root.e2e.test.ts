@@ -1,4 +1,4 @@
-// Root in the data directory of another user, who must be able to use every file afterwards.
+// Tests running as root in another user's data directory. That user must be able to use every file afterwards.
 import assert from "node:assert/strict";
 import { chownSync, existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -17,7 +17,7 @@ function ownersDirectory(): string {
   return directory;
 }
 
-/** The files below `directory`, itself included, that another user or group has. */
+/** Lists the paths under `directory`, including itself, that do not belong to OWNER. */
 function foreignFilesIn(directory: string): string[] {
   return ["", ...readdirSync(directory, { recursive: true, encoding: "utf8" })].filter((name) => {
     const found = lstatSync(path.join(directory, name), { throwIfNoEntry: false });

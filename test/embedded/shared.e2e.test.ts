@@ -1,4 +1,4 @@
-// Several programs that share one embedded member.
+// Tests several processes that share one embedded member.
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,4 @@
-// The leases of a lone member that runs only briefly, as under cron.
+// Tests leases in a single-member cluster that runs only briefly, as under cron.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { memberIn } from "./processes.ts";
 import { linux, logOf, open } from "./programs.ts";
 
 const TTL_SECONDS = 3;
-/** After a kill, a lease may end a second late. */
+/** After a kill, a lease may expire a second late. */
 const ENDED_MS = 1000 * TTL_SECONDS + 1100;
 
 test("the lock of a run that was killed with its member is free at the first call after its TTL", linux, async (t) => {

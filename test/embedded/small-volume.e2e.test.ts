@@ -1,4 +1,4 @@
-// A lone embedded member on a volume that is far smaller than its quota. The volume is a real mount.
+// A single embedded member on a volume that is far smaller than its quota. The volume is a real mount.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNamespaces, withoutNamespaces } from "../support/namespaces.ts";
@@ -52,7 +52,7 @@ test(
 test("a volume that history has filled opens with all acknowledged writes, and recovers", options, () => {
   const log = onSmallVolume(`
     const filling = await open({ dir, flags: { "auto-compaction-retention": "1h" } });
-    // At this pace the store keeps up with the log. What it lacks must fit into the room that is won.
+    // At this pace the store keeps up with the log. The unapplied entries must fit into the reclaimed space.
     const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round); await delay(100) });
     await filling.stop();
     await using db = await open({ dir });
@@ -89,7 +89,7 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
     await filling.put("last", "1");
-    // An idle member marks its last record as synced, and then no start copies that segment.
+    // An idle member marks its last record as synced, so startup does not copy that segment.
     if (${how === "killed while idle"}) await delay(2500);
     if (${how !== "stopped"}) process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
     await filling.stop();
@@ -97,8 +97,8 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
     await using db = await open({ dir });
     assert.equal((await db.getKey("last")).text, "1");
     await putAgain(db);`;
-      // On a busy machine, a spare segment is ready too late, and is left over. The second start must find room even
-      // then, or it would shorten the log already.
+      // On a busy machine, an unused preallocated WAL segment may be left over. The volume must be large enough for the
+      // second startup even then, or that startup would already shorten the log.
       const log = onSmallVolume(program, { mib: 160 });
       assert.equal(log.match(/shortened the log to win room/g)?.length, 1, log);
     },

@@ -1,4 +1,4 @@
-// The main functions of keelson/embedded, for other runtimes and package managers. It runs in an empty directory.
+// A smoke test of keelson/embedded, for other runtimes and package managers. It runs in an empty directory.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import process from "node:process";

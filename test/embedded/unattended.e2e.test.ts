@@ -1,4 +1,4 @@
-// An embedded member without an operator: vanished files, space, growth, backups, and the command line.
+// Tests unattended operation of an embedded member: deleted files, disk space, adding members, backups and CLI access.
 import assert from "node:assert/strict";
 import {
   cpSync,

@@ -1,4 +1,4 @@
-// The record of lock holders, and the judgement of their processes.
+// Tests the files that record lock holders, and the detection of holders that have exited.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, readdirSync, renameSync } from "node:fs";
@@ -11,7 +11,7 @@ test("a process counts as ended only in this boot and namespace", () => {
   const ended = { ...own, pid: spawnSync("true").pid };
   const states = [own, ended, { ...ended, scope: "0" }].map((other) => stateOf(other, own));
   assert.deepEqual(states, ["running", "ended", "unknown"]);
-  // Its id was used again. Only /proc shows that.
+  // The PID was reused, which can be detected only through /proc.
   assert.equal(stateOf({ ...own, startedAt: `${own.startedAt}1` }, own), own.startedAt === "0" ? "running" : "ended");
 });
 

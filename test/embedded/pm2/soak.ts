@@ -27,7 +27,7 @@ export interface SoakOptions {
   readonly seed: number;
 }
 
-/** Resolves with counts, and rejects if a promise of `shared` is broken. */
+/** Runs the soak test and returns its statistics. Rejects if a guarantee of `shared: true` is violated. */
 export async function soak(options: SoakOptions): Promise<Record<string, number>> {
   const home = temporaryDirectory();
   const dir = path.join(home, "data");
@@ -87,7 +87,7 @@ async function injectFaults(
     const worker = random.pick(await service.online());
     await load.recovered();
     const member = await eventually("a member runs", () => memberIn(dir));
-    // In turn: both at once, the member, a worker.
+    // Rotate through killing both processes, only the member, and only a worker.
     for (const pid of [[worker], [worker, member], [member]][kill % 3] ?? []) {
       process.kill(pid, "SIGKILL");
       counts[pid === member ? "kills of the member" : "kills of a worker"]++;
@@ -110,7 +110,7 @@ async function injectFaults(
   return { seconds: Math.round((performance.now() - beganMs) / 1000), ...counts };
 }
 
-/** A pm2 daemon of its own. */
+/** Runs the workers under a private pm2 daemon. */
 class Service implements AsyncDisposable {
   readonly #settings;
   readonly #state: string;
@@ -119,7 +119,7 @@ class Service implements AsyncDisposable {
     this.#settings = settings;
     this.#state = path.join(settings.home, "pm2");
     mkdirSync(this.#state);
-    writeFileSync(path.join(this.#state, "touch"), ""); // a first start would ask pm2's makers for updates
+    writeFileSync(path.join(this.#state, "touch"), ""); // prevents pm2's update check on its first start
     copyFileSync(path.join(import.meta.dirname, "worker.js"), path.join(settings.home, "worker.mjs"));
   }
 
@@ -150,7 +150,7 @@ class Service implements AsyncDisposable {
   }
 }
 
-/** Callers in a loop, with a connection per request. */
+/** Generates HTTP load from concurrent callers, with a new connection for each request. */
 class Load implements AsyncDisposable {
   readonly acknowledged: string[] = [];
   readonly failures: string[] = [];
