@@ -127,7 +127,7 @@ export class Embedded extends Client {
         if (isFirstChunk) saved.expectSize(blob.length + Number(remainingBytes));
         await saved.write(blob);
       }
-      if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");
+      if (options.signal?.aborted) throw new RpcError("cancelled", "the backup was aborted by its signal");
       await saved.finish();
     } catch (cause) {
       if (cause instanceof RpcError) throw cause;

@@ -35,13 +35,13 @@ function meaningOf(t: TestContext, report: LogReport): LogReport["topic"] {
   return printed === 2 ? "other" : "peer-gone";
 }
 
-test("a line's topic counts, whatever its words", (t) => {
+test("an embedded member's log line is classified by its topic field, regardless of its text", (t) => {
   for (const topic of ["exit", "peer-gone", "other"] as const)
     for (const line of ["new words", "12:00:00.000 FATAL a", "12:00:00.000 WARN  no leader"])
       assert.equal(meaningOf(t, logged(line, topic)), topic);
 });
 
-test("the lines of version 0.3.0, and Node's own, are understood by their words", (t) => {
+test("log lines from version 0.3.0 and from Node itself are classified by their text", (t) => {
   const lines = [
     ["exit", "12:00:00.000 FATAL fatal error, shutting down error=EIO"],
     ["exit", '{"level":"fatal","msg":"fatal error, shutting down"}'],
@@ -57,7 +57,7 @@ test("the lines of version 0.3.0, and Node's own, are understood by their words"
   for (const [topic, line] of lines) assert.equal(meaningOf(t, logged(line)), topic, line);
 });
 
-test("a directory in use gets advice by the refusal's code, or by the words of version 0.3.0", () => {
+test("a directory-in-use error is recognized by its code or by the text of version 0.3.0, and gets advice", () => {
   const reason = "--data-dir /a: the data directory /a/member is in use by process 7";
   const hasAdvice = (report: Report) => newMember().play(report)?.endsWith("with `shared: true`");
   assert.equal(hasAdvice({ type: "refused", code: "in-use", reason: "new words" }), true);
@@ -67,7 +67,7 @@ test("a directory in use gets advice by the refusal's code, or by the words of v
   assert.equal(hasAdvice({ type: "refused", reason: "the port is in use by another process" }), false);
 });
 
-test("a line of standard error is a report only if it was written as one", () => {
+test("decodeStderr decodes encoded log reports, and treats any other line as plain text", () => {
   const report = logged("a", "exit");
   assert.deepEqual(decodeStderr(encode(report).trimEnd()), report);
   for (const line of ["", "null", "7", '{"level":"warn"}', '{"type":"log","li'])

@@ -88,7 +88,7 @@ export abstract class MemberProcess {
   /** Formats the reason why the member could not start, as an argument for `fail`. */
   protected problemOf(refusal: Refusal): string {
     const isInUse = codeOf(refusal) === "in-use";
-    const advice = isInUse ? "; to share a directory, every program must open it with `shared: true`" : "";
+    const advice = isInUse ? "; to share a directory, every process must open it with `shared: true`" : "";
     return cannotStart(`${inTermsOfOptions(refusal.reason, this.#given)}${advice}`);
   }
 

@@ -36,20 +36,20 @@ test("a member listens on its address in the cluster, or on all addresses if tha
   assert.equal(peerUrlsOf({ name: "b", cluster, flags: { "listen-peer-urls": "http://[::]:1" } }), "http://[::]:1");
 });
 
-test("secrets stay out of the flags, and files stay where they are", () => {
+test("open keeps secrets out of the member's flags, and passes certificate files by path", () => {
   const { flags, secrets } = prepareLaunch({ name: "a", cluster, tls, secret: "hush" });
   assert.deepEqual(secrets, { "<secret>": "hush", "<tls.cert>": "certificate", "<tls.key>": "key" });
   assert.ok(flags.includes("--peer-secret-file=<secret>"));
   assert.ok(flags.includes(`--peer-trusted-ca-file=${process.cwd()}/ca.crt`));
 });
 
-test("a path may be a file: URL", () => {
+test("open accepts a file: URL as a path", () => {
   const urls = { dir: new URL("file:///srv/my%20app/data"), restoreFrom: new URL("file:///backup.db"), shared: true };
   assert.deepEqual(prepareLaunch(urls), prepareLaunch({ ...urls, dir: "/srv/my app/data", restoreFrom: "/backup.db" }));
   assert.throws(() => prepareLaunch({ dir: new URL("https://example.org/data") }), /dir must be .* a file: URL/);
 });
 
-test("invalid and contradictory options are refused", () => {
+test("open rejects invalid and conflicting options", () => {
   const cases: readonly [unknown, RegExp][] = [
     ["./data", /the options must be an object/],
     [{ dir: "" }, /dir must be a string that is not empty/],
@@ -74,26 +74,26 @@ test("invalid and contradictory options are refused", () => {
   for (const [options, message] of cases) assert.throws(() => prepareLaunch(options as OpenOptions), message);
 });
 
-test("an unknown option gives a warning that names the right one", async () => {
+test("open warns about an unknown option and suggests the correct name", async () => {
   prepareLaunch({ dataDir: "./data" } as OpenOptions);
   const [{ message }] = await once(process, "warning");
   assert.match(message, /open: the unknown option "dataDir" is ignored.*\bdir\b/);
 });
 
-test("a dir that is given but undefined gives a warning", async () => {
+test("open warns about an explicit dir: undefined", async () => {
   prepareLaunch({ dir: undefined });
   const [{ message }] = await once(process, "warning");
-  assert.match(message, /^open: dir is undefined, so the data is deleted at the end/);
+  assert.match(message, /^open: dir is undefined, so the data is deleted on close/);
 });
 
-test("programs agree on a cluster whatever the order of its members, but not with another secret", () => {
+test("a shared member's cluster fingerprint ignores the member order, but depends on the secret", () => {
   const of = (options: OpenOptions) =>
     prepareLaunch({ dir: "data", shared: true, name: "a", cluster, ...options }).shared;
   assert.deepEqual(of({ cluster: Object.fromEntries(Object.entries(cluster).reverse()) }), of({}));
   assert.notEqual(of({ secret: "one" })?.cluster, of({ secret: "another" })?.cluster);
 });
 
-test("versions have the precedence of the specification's example", () => {
+test("isNewer follows the precedence example of the SemVer specification", () => {
   const early = ["alpha", "alpha.1", "alpha.beta", "beta", "beta.2", "beta.11", "rc.1"].map((tag) => `1.0.0-${tag}`);
   const all = ["0.9.0", "0.10.0", ...early, "1.0.0", "1.0.1+build-1"].map((version) => ({ version }));
   for (const [at, one] of all.entries())
@@ -103,7 +103,7 @@ test("versions have the precedence of the specification's example", () => {
     );
 });
 
-test("a member's messages name the options, and other flags as they are", () => {
+test("inTermsOfOptions replaces flags with their option names, and leaves other flags unchanged", () => {
   const cases = [
     ["--initial-cluster, --initial-cluster-state", "`cluster`, --initial-cluster-state"],
     ["its own --initial-advertise-peer-urls and --initial-cluster", "its own `cluster`"],
@@ -113,7 +113,7 @@ test("a member's messages name the options, and other flags as they are", () => 
   for (const [message, expected] of cases) assert.equal(inTermsOfOptions(message, []), expected);
 });
 
-test("a path in a member's message stays as it is, and so does its parent", () => {
+test("inTermsOfOptions does not rewrite flag-like text inside a path or its parent directory", () => {
   for (const name of ["preview--name", "--name", "my --name", "copy (--data-dir)", "a --name b --name"]) {
     const rest = `/srv/${name}/data: cannot create /srv/${name}; correct`;
     assert.equal(inTermsOfOptions(`--data-dir ${rest} --name`, [`/srv/${name}/data`]), `\`dir\` ${rest} \`name\``);
@@ -124,5 +124,5 @@ test("a `cluster` that differs from the recorded one gives a warning", () => {
   const recorded = { ownUrls: ["http://10.0.0.1:2380"], otherUrls: ["http://10.0.0.2:2380"], beganAndIsAlone: false };
   const compare = (b: string) => compareCluster(configOf({ name: "a", cluster: { b, a: cluster.a } }), recorded);
   assert.deepEqual(compare("10.0.0.2:2380"), {});
-  assert.match(compare("10.0.0.9:2380").warning ?? "", /counts only at the first start/);
+  assert.match(compare("10.0.0.9:2380").warning ?? "", /applies only at the first start/);
 });

@@ -207,10 +207,10 @@ function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   checkOptions("open", given, RULES);
   const options: OpenOptions<string | URL> = withoutAbsent(given);
   const { dir, restoreFrom, shared, cluster, secret, tls } = options;
-  if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, by which the programs find their member");
+  if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, which processes use to find the shared member");
   // An explicit `dir: undefined` or `dir: null` is probably a mistake, such as an unset environment variable.
   if (dir === undefined && "dir" in given)
-    warnOnce(`open: dir is ${given.dir}, so the data is deleted at the end`, () => "; give a path, or leave dir out");
+    warnOnce(`open: dir is ${given.dir}, so the data is deleted on close`, () => "; give a path, or leave dir out");
   if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });
   if (cluster === undefined && (secret !== undefined || tls !== undefined)) {
     const option = secret === undefined ? "tls" : "secret";

@@ -40,8 +40,8 @@ export function ownProgram(): MemberProgram {
  */
 export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram): ChildProcess {
   assert(path.isAbsolute(launch.dir), "a member's directory doesn't depend on the working directory");
-  assert(!launch.isTemporary || launch.shared === undefined, "a directory that is removed at the end isn't shared");
-  assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never goes back to a backup");
+  assert(!launch.isTemporary || launch.shared === undefined, "a temporary directory is never shared");
+  assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never restores a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
   // Without --max-semi-space-size, V8 would grow the member's young generation to 200 MiB.
   // The member ignores the --data-dir argument. It is there to identify the process in the output of `ps`.

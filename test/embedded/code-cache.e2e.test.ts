@@ -33,7 +33,7 @@ function cachedIn(home: string): readonly string[] {
     .sort();
 }
 
-test("the script of an embedded member initializes no source lazily, which would make it slower", () => {
+test("the embedded member's bundle initializes no Keelson module lazily, because that is slower", () => {
   const script = readFileSync(path.join(bin, "..", "dist", "programs", "keelson-member.js"), "utf8");
   const lazy = Array.from(script.matchAll(/= __esm\(\{\s+"([^"]+)"/g), ([, file = ""]) => file);
   assert.ok(
@@ -46,7 +46,7 @@ test("the script of an embedded member initializes no source lazily, which would
   );
 });
 
-test("a command saves its code once it has succeeded", async () => {
+test("a CLI command writes its code cache only after it succeeds", async () => {
   const user = newUser();
   const [clients, peers] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const get = ["get", "a", `--endpoints=${clients}`];
@@ -70,7 +70,7 @@ test("a command saves its code once it has succeeded", async () => {
   }
 });
 
-test("an embedded member saves its code once it has started", async () => {
+test("an embedded member writes its code cache after startup", async () => {
   const user = newUser();
   const program = `const db = await (await import("keelson/embedded")).open(); await db.put("a", "b"); await db.stop();`;
   for (const start of ["first", "from the cache"]) {

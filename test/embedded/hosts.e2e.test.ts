@@ -86,7 +86,7 @@ class Service {
   }
 }
 
-test("copies that start one by one form a cluster, and lose no write to kill -9, a rolling restart or a lost disk", {
+test("embedded members form a cluster, and lose no write to kill -9, a rolling restart or a lost disk", {
   skip,
 }, async () => {
   await using network = new Network();
@@ -130,7 +130,7 @@ test("copies that start one by one form a cluster, and lose no write to kill -9,
       `lost at ${name}`,
     );
   }
-  for (const { output } of service.history) assert.doesNotMatch(output, /every program that reaches|counts only/);
+  for (const { output } of service.history) assert.doesNotMatch(output, /every program that reaches|applies only/);
   await Promise.all(names.map((name) => service.copy(name).stop("SIGTERM")));
 });
 

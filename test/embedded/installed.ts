@@ -52,7 +52,7 @@ export function testInstalledEmbedded(tarball: string): void {
 
   test("keelson/embedded works from ESM and CommonJS, installed by npm", () => runPrograms(project));
 
-  test("bundled by esbuild, keelson/embedded names the setting that makes it work", () => {
+  test("when esbuild bundles keelson/embedded, the error suggests --external:keelson", () => {
     for (const [format, outfile] of [
       ["esm", "out/bundle.mjs"],
       ["cjs", "out/bundle.cjs"],

@@ -34,19 +34,19 @@ function tcpSocketsOf(pid: number): string[] {
   return rows.filter((row) => targets.includes(`socket:[${row.trim().split(/\s+/)[9]}]`));
 }
 
-test("a member that is alone opens no port, keeps its data, and admits one program at a time", linux, async () => {
+test("a single embedded member opens no port, persists its data, and allows one process at a time", linux, async () => {
   const dir = temporaryDirectory();
   {
     await using db = await open({ dir });
     assert.ok(db instanceof Client);
     await db.put("greeting", "hello");
     const member = memberOf();
-    assert.deepEqual(await eventually("its descriptors hold still", () => tcpSocketsOf(member)), []);
+    assert.deepEqual(await eventually("the member's file descriptors are stable", () => tcpSocketsOf(member)), []);
     const secondMs = performance.now();
     await assert.rejects(open({ dir }), {
-      message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${member}; to share a directory, every program must open it with \`shared: true\``,
+      message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${member}; to share a directory, every process must open it with \`shared: true\``,
     });
-    assert.ok(performance.now() - secondMs >= 2000, "it has waited for a predecessor that shuts down");
+    assert.ok(performance.now() - secondMs >= 2000, "open waited for the previous member to shut down");
     assert.equal(memberOf(), member);
   }
   assert.deepEqual(childrenOf(process.pid), []);
@@ -63,16 +63,16 @@ test("a member that is alone opens no port, keeps its data, and admits one progr
   await assert.rejects(db.get("greeting"), { code: "cancelled" });
 });
 
-test("a directory that a server has locked is refused with its exact path, and with advice", async (t) => {
+test("open rejects a directory that a server has locked, with the exact path and advice", async (t) => {
   const dir = path.join(realpathSync(temporaryDirectory()), "preview--name", "my --name");
   const lock = await lockDirectory(path.join(dir, "member"));
   t.after(() => lock.release());
   await assert.rejects(open({ dir }), {
-    message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${process.pid}; to share a directory, every program must open it with \`shared: true\``,
+    message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${process.pid}; to share a directory, every process must open it with \`shared: true\``,
   });
 });
 
-test("the death of the member aborts `failed`, and ends every call", linux, async (t) => {
+test("killing the embedded member aborts `failed` and fails every call", linux, async (t) => {
   const log = logOf(t);
   await using db = await open();
   const member = memberOf();
@@ -112,7 +112,7 @@ test("`stop` kills a member that hangs", linux, async (t) => {
   assert.deepEqual(childrenOf(process.pid), []);
 });
 
-test("a start that fails rejects with one line, and leaves no process", linux, async () => {
+test("a failed open rejects with a one-line error and leaves no process", linux, async () => {
   await using server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const cluster = { a: `127.0.0.1:${portOf(server)}` };
@@ -133,7 +133,7 @@ test("a start that fails rejects with one line, and leaves no process", linux, a
   assert.deepEqual(childrenOf(process.pid), []);
 });
 
-test("members with certificates and a secret start one by one, and keep both private", linux, async (t) => {
+test("embedded members form a cluster with TLS and a secret, and expose neither the key nor the secret", linux, async (t) => {
   const log = logOf(t);
   const cluster = await clusterOf("a", "b");
   const authority = await createAuthority();
@@ -180,7 +180,7 @@ test("members with certificates and a secret start one by one, and keep both pri
   await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
 });
 
-test("without a secret, a member that has lost its data is refused", async (t) => {
+test("without a secret, an embedded member that has lost its data cannot rejoin", async (t) => {
   logOf(t);
   const cluster = await clusterOf("a", "b");
   await using a = await open({ cluster, name: "a" });
@@ -210,7 +210,7 @@ test("a member that is stopping doesn't warn that its peers are gone", linux, as
   assert.doesNotMatch(log().slice(before), /WARN +lost the connection/);
 });
 
-test("a member that is removed from its cluster fails with its last line", async (t) => {
+test("an embedded member that is removed from its cluster fails with its last log line", async (t) => {
   logOf(t);
   const options = { cluster: await clusterOf("a", "b"), flags: { "strict-reconfig-check": "false" } };
   await using a = await open({ ...options, name: "a" });
@@ -224,7 +224,7 @@ test("a member that is removed from its cluster fails with its last line", async
   assert.match(b.failed.reason.message, /^the embedded member exited with status 0: .* removed from the cluster/);
 });
 
-test("the client signs in with `credentials`, and a directory that began alone doesn't pass for a cluster", async (t) => {
+test("open authenticates with `credentials`, and rejects a single-member directory for a larger cluster", async (t) => {
   logOf(t);
   const dir = temporaryDirectory();
   const [port] = await freePorts(1);
@@ -239,10 +239,10 @@ test("the client signs in with `credentials`, and a directory that began alone d
     await using stranger = new Client({ endpoints: [`127.0.0.1:${port}`] });
     await assert.rejects(stranger.get("greeting"), /user name is empty/);
   }
-  await assert.rejects(open({ dir, name: "a", cluster: await clusterOf("a", "b") }), /holds a member that is alone/);
+  await assert.rejects(open({ dir, name: "a", cluster: await clusterOf("a", "b") }), /holds a single-member cluster/);
 });
 
-test("a program that forgets `stop` exits, and its member follows", linux, async () => {
+test("an application that never calls `stop` still exits, and so does its member", linux, async () => {
   await using program = start(`const db = await open();
     await db.put("a", "b");
     console.log("written");
@@ -257,14 +257,14 @@ test("a program that forgets `stop` exits, and its member follows", linux, async
 });
 
 const MOMENTS: Readonly<Record<string, (cluster: string) => string>> = {
-  "while its process starts": () => 'void open(); console.log("now");',
-  "while it waits for peers": (cluster) =>
+  "while its member starts": () => 'void open(); console.log("now");',
+  "while its member waits for peers": (cluster) =>
     `await open({ name: "a", cluster: ${cluster}, secret: "${SECRET}" }); console.log("now");`,
-  "while it serves": () => 'const db = await open(); await db.lock("held"); console.log("now");',
+  "while its member is serving": () => 'const db = await open(); await db.lock("held"); console.log("now");',
 };
 
 for (const [moment, codeFor] of Object.entries(MOMENTS)) {
-  test(`after kill -9 of the program ${moment}, neither the member nor a file remains`, linux, async () => {
+  test(`kill -9 of an application ${moment} leaves no member or temporary file`, linux, async () => {
     await using program = start(`${codeFor(JSON.stringify(await clusterOf("a", "b")))} process.stdin.resume();`);
     await program.prints("now");
     const member = memberOf(program.pid);
@@ -274,7 +274,7 @@ for (const [moment, codeFor] of Object.entries(MOMENTS)) {
   });
 }
 
-test("the member ignores signals, and gets none of the program's settings", linux, async () => {
+test("an embedded member ignores signals, and does not inherit the application's Node or etcd settings", linux, async () => {
   const temporary = path.join(temporaryDirectory(), `with a space and ${"x".repeat(100)}`);
   mkdirSync(temporary);
   const env = { TMPDIR: temporary, NODE_OPTIONS: "--no-deprecation", ETCD_NAME: "other", NOTIFY_SOCKET: "/none" };
@@ -298,7 +298,7 @@ test("the member ignores signals, and gets none of the program's settings", linu
   assert.ok(hasExited(member));
 });
 
-test("overlapping stops complete a release, and the record of a finished job, that are in flight", async () => {
+test("concurrent stop calls complete a pending lock release and a pending once record", async () => {
   const dir = temporaryDirectory();
   await using db = await open({ dir });
   const lock = await db.lock("lock");

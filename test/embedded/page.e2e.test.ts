@@ -11,7 +11,7 @@ import { project } from "./project.ts";
 
 const env = { XDG_CACHE_HOME: project };
 
-test("of four workers, one sends the report", async () => {
+test("in the embedded guide's worker example, only one of four workers sends the report", async () => {
   const cwd = temporaryDirectory();
   const file = path.join(project, "worker.mjs");
   const onOneDay = EXAMPLES.worker.replace("new Date()", "new Date(0)");
@@ -20,7 +20,7 @@ test("of four workers, one sends the report", async () => {
   assert.equal(workers.map(({ stdout, stderr }) => stdout + stderr).join(""), "one worker sends the report\n");
 });
 
-test("the example of one program prints what the page says, also from the sources of a clone", async () => {
+test("the embedded guide's single-process example works from both the bundle and the sources", async () => {
   writeFileSync(path.join(project, "alone.mts"), EXAMPLES.alone);
   for (const words of [[], ["--import", import.meta.resolve("../testing/package-sources.ts")]]) {
     const { status, stdout, stderr } = await runProgram(process.execPath, [...words, "alone.mts"], {
@@ -31,7 +31,7 @@ test("the example of one program prints what the page says, also from the source
   }
 });
 
-test("three copies that start together run the job once, and exit at SIGTERM", async () => {
+test("in the embedded guide's cluster example, three instances run the job once and exit on SIGTERM", async () => {
   const ports = await freePorts(6);
   const onLoopback = EXAMPLES.copy
     .replaceAll(/10\.0\.0\.(\d):2380/g, (_, host) => `127.0.0.1:${ports[host - 1]}`)

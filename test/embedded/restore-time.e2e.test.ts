@@ -7,7 +7,7 @@ import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { open } from "./programs.ts";
 
-test("a key that has expired since a backup is gone before the first call, also if the member was stopped for it", async () => {
+test("a key that expired after an online or offline backup is gone immediately after the restore", async () => {
   const home = temporaryDirectory();
   const [dir, online, offline] = ["data", "online.db", "offline.db"].map((name) => path.join(home, name));
   assert.ok(dir && online && offline);

@@ -25,7 +25,7 @@ function foreignFilesIn(directory: string): string[] {
   });
 }
 
-test("the files of root's member belong to the directory's owner while it runs", root, async (t) => {
+test("files created by a member running as root belong to the data directory's owner", root, async (t) => {
   logOf(t);
   const home = ownersDirectory();
   const flags = { "peer-auto-tls": "true", "access-log": path.join(home, "access.log") };
@@ -34,11 +34,11 @@ test("the files of root's member belong to the directory's owner while it runs",
   await db.ready();
   await db.lock("held");
   await db.maintenance.defragment();
-  await eventually("a note is written", () => existsSync(path.join(dir, "member", "revision-times")));
+  await eventually("revision-times is written", () => existsSync(path.join(dir, "member", "revision-times")));
   assert.deepEqual(foreignFilesIn(home), []);
 });
 
-test("so do sockets in the temporary directory, and the files of a restore", root, async () => {
+test("temporary sockets and restored files created by root belong to the data directory's owner", root, async () => {
   const home = ownersDirectory();
   const dir = path.join(home, "x".repeat(100));
   const backup = path.join(temporaryDirectory(), "backup.db");

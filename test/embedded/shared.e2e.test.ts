@@ -22,13 +22,13 @@ async function release(version: string): Promise<{ open: typeof open; project: s
   return { ...(await import(installAs(version, { from: path.join(library, "../.."), project }))), project };
 }
 
-test("racing opens get one member, which is no one's child, and exits with the last `stop`", linux, async (t) => {
+test("concurrent shared opens start one detached member, which exits after the last `stop`", linux, async (t) => {
   const log = logOf(t);
   const options = newOptions();
   const [last, ...others] = await Promise.all([open(options), open(options), open(options)]);
   assert.deepEqual((await Promise.all([last, ...others].map((db) => db.increment("n")))).sort(), [1, 2, 3]);
   const member = memberIn(options.dir);
-  await eventually("it is no child", () => childrenOf(process.pid).length === 0);
+  await eventually("the member is detached", () => childrenOf(process.pid).length === 0);
   await assert.rejects(open({ dir: options.dir }), new RegExp(`in use by process ${member};.*shared: true`));
   await Promise.all(others.map((db) => db.stop()));
   assert.deepEqual([await last.increment("n"), memberIn(options.dir)], [4, member]);
@@ -36,7 +36,7 @@ test("racing opens get one member, which is no one's child, and exits with the l
   assert.deepEqual([readdirSync(path.join(options.dir, "run")), log()], [["lock.db"], ""]);
 
   await using _private = await open({ dir: options.dir });
-  await assert.rejects(open(options), /is in use by process \d+; .* every program must open it with `shared: true`$/);
+  await assert.rejects(open(options), /is in use by process \d+; .* every process must open it with `shared: true`$/);
 });
 
 test("workers of node:cluster and threads share a member, which exits after them", linux, async () => {
@@ -84,7 +84,7 @@ test(
   },
 );
 
-test("a restart begins no empty database in the place of a deleted one", linux, async (t) => {
+test("restarting a shared member does not create an empty database if its directory was deleted", linux, async (t) => {
   logOf(t);
   const options = newOptions();
   await using db = await open(options);
@@ -106,7 +106,7 @@ test("`stop` during a restart waits for the member that it has started", linux, 
   assert.deepEqual(readdirSync(path.join(options.dir, "run")), ["lock.db"]);
 });
 
-test("locks and elections end with their process, not with `stop`, and nothing else ends", linux, async (t) => {
+test("releaseOnExit releases locks and elections at process exit, not at `stop`, and keeps other leases", linux, async (t) => {
   logOf(t);
   const options = newOptions();
   await using db = await open(options);
@@ -131,7 +131,7 @@ test("locks and elections end with their process, not with `stop`, and nothing e
   assert.deepEqual([await db.tryLock("opted-out"), (await db.get("leased/", { prefix: true })).count], [undefined, 3]);
 });
 
-test("a process has one file for the locks of all its threads, which end with it", linux, async () => {
+test("one holder file records the locks of all threads, which are released when the process exits", linux, async () => {
   const options = newOptions();
   await using db = await open(options);
   writeFileSync(
@@ -155,7 +155,7 @@ test("a process has one file for the locks of all its threads, which end with it
   assert.equal(await locks(), 0);
 });
 
-test("after SIGTERM the member serves its starter to the end, and then hands over", linux, async (t) => {
+test("after SIGTERM, a shared member runs until the process that started it detaches, and is then replaced", linux, async (t) => {
   const log = logOf(t);
   const options = newOptions();
   await using starter = start(`const db = await open(${JSON.stringify(options)}); console.log("open");
@@ -174,7 +174,7 @@ test("after SIGTERM the member serves its starter to the end, and then hands ove
   assert.deepEqual([(await db.lockHolder("held"))?.revision, log()], [lock.revision, ""]);
 });
 
-test("a member whose starter has left continues until SIGTERM", linux, async () => {
+test("a shared member outlives the process that started it, until it receives SIGTERM", linux, async () => {
   const options = newOptions();
   await using starter = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
   await starter.prints("open");
@@ -203,7 +203,7 @@ test("a member checks passwords after the release that started it was deleted", 
   assert.equal(await signedIn.increment("n"), 1);
 });
 
-test("a quiet watch survives a restart after its start has left the suggested history", linux, async (t) => {
+test("an idle watch survives a shared member's restart after its start revision was compacted", linux, async (t) => {
   logOf(t);
   const options = { ...newOptions(), flags: { "auto-compaction-retention": "10s" } };
   await using db = await open(options);
@@ -222,7 +222,7 @@ test("a quiet watch survives a restart after its start has left the suggested hi
   assert.equal((await next).value?.events[0]?.kv.text, "now");
 });
 
-test("a newer package replaces the member, and an older one never brings its own back", linux, async (t) => {
+test("a newer package version upgrades the shared member, and an older version never downgrades it", linux, async (t) => {
   logOf(t);
   const options = newOptions();
   const [older, newer] = [await release("1.9.0"), await release("1.10.0")];
@@ -241,7 +241,7 @@ test("a newer package replaces the member, and an older one never brings its own
   assert.equal(runsNewer(), true);
 });
 
-test("another secret is refused, and other flags cause a warning while the member has programs", linux, async (t) => {
+test("opening a shared member that is in use rejects a different secret, and warns about different flags", linux, async (t) => {
   const log = logOf(t);
   const options = { ...newOptions(), name: "a", cluster: await clusterOf("a", "b"), secret: SECRET };
   await using program = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
@@ -251,7 +251,7 @@ test("another secret is refused, and other flags cause a warning while the membe
   await (await open(misspelt)).stop();
   assert.match(log(), /keeps the package, `flags`/);
   await program.stop("SIGKILL");
-  await eventually("the flags count", () =>
+  await eventually("the new flags are applied", () =>
     assert.rejects(
       open(misspelt).then((db) => db.stop()),
       /no flag --snapshot-cuont/,

@@ -12,7 +12,7 @@ const TTL_SECONDS = 3;
 /** After a kill, a lease may expire a second late. */
 const ENDED_MS = 1000 * TTL_SECONDS + 1100;
 
-test("the lock of a run that was killed with its member is free at the first call after its TTL", linux, async (t) => {
+test("a lock whose TTL passes while its killed member is down is free immediately after the restart", linux, async (t) => {
   logOf(t);
   const dir = temporaryDirectory();
   const killed = await open({ dir });
@@ -26,12 +26,12 @@ test("the lock of a run that was killed with its member is free at the first cal
   assert.equal(await db.tryLock("long"), undefined, "a lease that isn't due stays");
 });
 
-test("with a port, a restart gives each lease its whole TTL, as in etcd", async () => {
+test("if an embedded member has a client port, a restart resets each lease's TTL, as in etcd", async () => {
   const url = `http://127.0.0.1:${await freePorts(1)}`;
   const options = { dir: temporaryDirectory(), flags: { "listen-client-urls": url, "election-timeout": "20000" } };
   const first = await open(options);
   const { id } = await first.grantLease(60);
   await first.stop();
   await using db = await open(options);
-  assert.ok((await db.leaseTime(id)).ttlSeconds > 60, "it has an election timeout more");
+  assert.ok((await db.leaseTime(id)).ttlSeconds > 60, "the TTL is extended by an election timeout");
 });

@@ -28,14 +28,14 @@ function onSmallVolume(code: string, { mib = 128 } = {}): string {
 
 const options = { skip: withoutNamespaces };
 
-test("1 MB of live data is overwritten for twice the size of the volume, and no write fails", options, () => {
+test("overwriting 1 MB of keys never fails, even after writing twice the size of the volume", options, () => {
   onSmallVolume(`
     await using db = await open({ dir });
     for (let megabytes = 0; megabytes < 256; megabytes++) await putAll(db, "cart/");`);
 });
 
 test(
-  "live data that fills the volume is refused; the member runs on, and writes again after a deletion",
+  "a member whose volume fills with live data rejects writes, and accepts them again after a deletion",
   options,
   () => {
     onSmallVolume(`
@@ -63,7 +63,7 @@ test("a volume that history has filled opens with all acknowledged writes, and r
 });
 
 test(
-  "a volume that another program has filled opens for reads and a backup, and for writes when it has room",
+  "on a volume filled by another process, a member serves reads and backups until space is freed",
   options,
   () => {
     const log = onSmallVolume(`
@@ -81,7 +81,7 @@ test(
 
 for (const how of ["killed", "killed while idle", "stopped"]) {
   test(
-    `a member that is ${how} on a volume without a free block wins room from the padding of its log`,
+    `a member that was ${how} reclaims its WAL padding to start on a completely full volume`,
     options,
     () => {
       const program = `

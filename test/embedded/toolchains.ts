@@ -35,7 +35,7 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     });
   });
 
-  test("nodemon: the handler of a restart still has its member, and the successor gets the lock", linux, async () => {
+  test("nodemon: a restart handler can still use the member, and the new process acquires the lock", linux, async () => {
     await installed();
     const cwd = folder(project, "nodemon", { "app.mjs": RESTARTED });
     const words = [
@@ -72,7 +72,7 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     assert.equal(run("node", ["main.js"], cwd), "1 true\n");
   });
 
-  test("Yarn's Plug'n'Play runs the tour", async () => {
+  test("the embedded smoke test passes under Yarn Plug'n'Play", async () => {
     await installed();
     const settings = {
       npmRegistryServer: run("npm", ["config", "get", "registry"], project).trim(),
@@ -93,7 +93,7 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     await tour(process.execPath, [yarn, "node"], cwd);
   });
 
-  test("the oldest supported version of Node runs the tour", linux, async () => {
+  test("the embedded smoke test passes on the oldest supported version of Node", linux, async () => {
     const prefix = folder(workshop, "oldest-node", {});
     const name = `node-linux-${process.arch}`;
     const words = ["install", `--prefix=${prefix}`, "--no-audit", "--no-fund", "--prefer-offline", `${name}@24.0.0`];
@@ -102,12 +102,12 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     await tour(path.join(prefix, "node_modules", name, "bin", "node"), [], folder(project, "oldest-node", {}));
   });
 
-  test("Bun runs the tour", async () => {
+  test("the embedded smoke test passes on Bun", async () => {
     await installed();
     await tour(toolIn("@oven/*/bin/bun"), ["--no-install"], folder(project, "bun", {}));
   });
 
-  test("Deno runs the tour", async () => {
+  test("the embedded smoke test passes on Deno", async () => {
     await installed();
     await tour(toolIn("@deno/*/deno"), ["run", "-A", "--no-lock"], folder(project, "deno", {}));
   });

@@ -31,7 +31,7 @@ async function directoryWith(value: string): Promise<string> {
 
 const read = (dir: string) => runKeelson(["--data-dir", dir, "get", "key", "--print-value-only"]);
 
-test("the command line reaches a member by its directory, also after its sockets were deleted", async () => {
+test("the CLI connects to an embedded member with --data-dir, even after its sockets were deleted", async () => {
   const dir = path.join(temporaryDirectory(), `a, b#${"x".repeat(100)}`);
   await using db = await open({ dir });
   await db.put("key", "value");
@@ -67,7 +67,7 @@ test("a deleted or moved directory aborts `failed`", async (t) => {
   await lose(true, (dir) => renameSync(dir, `${dir}-old`));
 });
 
-test("with `releaseOnExit`, the successor of a killed program and member finds the lock free", linux, async () => {
+test("with `releaseOnExit`, a lock is free after its application and member are killed and restarted", linux, async () => {
   const dir = temporaryDirectory();
   writeFileSync(path.join(dir, "run"), "the program's own file");
   await using program = start(`const db = await open({ dir: "${dir}", releaseOnExit: true });
@@ -79,7 +79,7 @@ test("with `releaseOnExit`, the successor of a killed program and member finds t
   assert.equal(await db.lockHolder("held"), undefined);
 });
 
-test("short runs that write several quotas stay writable", async (t) => {
+test("an embedded member stays writable across short runs that together write several times its quota", async (t) => {
   logOf(t);
   const options = { dir: temporaryDirectory(), flags: { "quota-backend-bytes": `${4 << 20}` } };
   for (let run = 1; run <= 4; run++) {
@@ -89,7 +89,7 @@ test("short runs that write several quotas stay writable", async (t) => {
   }
 });
 
-test("a lone member that was suspended prints nothing", linux, async (t) => {
+test("a single embedded member logs nothing after it was suspended", linux, async (t) => {
   const log = logOf(t);
   const dir = temporaryDirectory();
   await using db = await open({ dir });
@@ -104,7 +104,7 @@ test("a lone member that was suspended prints nothing", linux, async (t) => {
   assert.equal(log(), "");
 });
 
-test("`restoreFrom` fills an empty directory, also after a killed attempt, and never overwrites data", async (t) => {
+test("`restoreFrom` restores into an empty directory, even after an interruption, and never overwrites data", async (t) => {
   const log = logOf(t);
   const [folder, dir] = [temporaryDirectory(), temporaryDirectory()];
   const restoreFrom = path.join(folder, "backup.db");
@@ -134,7 +134,7 @@ test("`restoreFrom` fills an empty directory, also after a killed attempt, and n
   assert.equal((await b.getKey("key"))?.text, "saved");
 });
 
-test("empty copies join the one that was restored, and a lost disk gets advice on the option", async (t) => {
+test("empty members join a restored member, and `restoreFrom` is rejected once that cluster is running", async (t) => {
   logOf(t);
   const restoreFrom = pathToFileURL(path.join(temporaryDirectory(), "backup.db"));
   await using original = await open();
@@ -147,7 +147,7 @@ test("empty copies join the one that was restored, and a lost disk gets advice o
   await using c = await open({ ...options, name: "c" });
   await Promise.all([a, b, c].map((db) => db.ready()));
   await a.stop();
-  assert.equal((await eventually("two suffice", () => c.getKey("key")))?.text, "saved");
+  assert.equal((await eventually("two members have a quorum", () => c.getKey("key")))?.text, "saved");
 
   await assert.rejects(open({ ...options, name: "a", restoreFrom }), /to get its data, remove `restoreFrom`$/);
   await using replaced = await open({ ...options, name: "a" });
@@ -155,7 +155,7 @@ test("empty copies join the one that was restored, and a lost disk gets advice o
   assert.equal((await replaced.getKey("key"))?.text, "saved");
 });
 
-test("`open` warns of a directory that a build deletes, wherever a link to it is", async () => {
+test("`open` resolves symbolic links when it warns about a directory that a build deletes", async () => {
   const home = temporaryDirectory();
   mkdirSync(path.join(home, ".next"));
   symlinkSync(path.join(home, ".next"), path.join(home, "inside"));
@@ -167,7 +167,7 @@ test("`open` warns of a directory that a build deletes, wherever a link to it is
   assert.doesNotMatch(program.output, /kept/);
 });
 
-test("one copy grows to three, but only once all others are there", async (t) => {
+test("a single embedded member grows to a three-member cluster only after all other members have started", async (t) => {
   logOf(t);
   const options = { cluster: await clusterOf("a", "b", "c"), secret: SECRET };
   const dir = await directoryWith("value");
@@ -184,10 +184,10 @@ test("one copy grows to three, but only once all others are there", async (t) =>
   ]);
   assert.deepEqual(Object.fromEntries(members), options.cluster);
   await a.stop();
-  assert.equal((await eventually("two suffice", () => c.getKey("key")))?.text, "value");
+  assert.equal((await eventually("two members have a quorum", () => c.getKey("key")))?.text, "value");
 });
 
-test("two directories with data don't become one cluster, and open alone again", async (t) => {
+test("two directories with data cannot form one cluster, and can still be opened separately", async (t) => {
   logOf(t);
   const options = { cluster: await clusterOf("a", "b"), secret: SECRET };
   const [first, second] = await Promise.all([directoryWith("a"), directoryWith("b")]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DirectoryWatch } from "./directory-watch.ts";
 
-test("a directory that can't be pinned leaves the earlier ones open", () => {
+test("DirectoryWatch keeps its pinned directories open if pinning another directory fails", () => {
   const watch = new DirectoryWatch();
   watch.pin([import.meta.dirname]);
   assert.throws(() => watch.pin([`${import.meta.dirname}/missing`]), { code: "ENOENT" });

@@ -27,7 +27,8 @@ export function compareCluster(
     if (initialClusterState === "auto") return {}; // the other members join automatically
     // Otherwise each application instance would lead a separate cluster, and all could hold the same lock at once.
     return {
-      error: `${dataDir} holds a member that is alone; to grow it into the cluster, give all members a \`secret\`, and the others an empty \`dir\``,
+      error: `${dataDir} holds a single-member cluster; to add members, ` +
+"give all members a `secret`, and the others an empty `dir`",
     };
   }
   const namesOtherMember = initialCluster.some(
@@ -39,5 +40,5 @@ export function compareCluster(
     };
   const given = initialCluster.flatMap(({ peerUrls }) => peerUrls);
   if (given.sort().join(", ") === recorded) return {};
-  return { warning: `\`cluster\` counts only at the first start; ${dataDir} records the members ${recorded}` };
+  return { warning: `\`cluster\` applies only at the first start; ${dataDir} records the members ${recorded}` };
 }

@@ -90,7 +90,8 @@ async function restore(file: string, config: ServerConfig, owner: Owner): Promis
     const rejoinsAutomatically = initialClusterState === "auto";
     const furtherAdvice = rejoinsAutomatically ? "" : ", and replace this member with `db.cluster`";
     throw new ServerConfigError(
-      `\`restoreFrom\` is refused, because the cluster that began with this backup is running; to get its data, remove \`restoreFrom\`${furtherAdvice}`,
+      "`restoreFrom` is refused, because a cluster restored from this backup is already running; " +
+`to get its data, remove \`restoreFrom\`${furtherAdvice}`,
     );
   }
 }

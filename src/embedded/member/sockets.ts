@@ -108,7 +108,7 @@ export class MemberSockets implements Disposable {
     for (const server of this.#servers.splice(0)) server.close();
     this.#directory = directory;
     chmodSync(directory, 0o700);
-    if ((statSync(directory).mode & 0o077) !== 0) throw new Error(`other users can enter ${directory}`);
+    if ((statSync(directory).mode & 0o077) !== 0) throw new Error(`other users can access ${directory}`);
     // "control" is the longer of the two socket names, so this check covers both.
     if (Buffer.byteLength(socketIn(directory, "control")) > PATH_BYTES_MAX)
       throw new Error(`the path ${directory} is too long for a socket`);

@@ -63,9 +63,9 @@ export class LockLeases {
     try {
       this.#record(path.join(run, name));
     } catch (error) {
-      warnOnce("releaseOnExit: a lock would stay until its TTL", () => `: ${messageOf(error)}`);
+      warnOnce("releaseOnExit: cannot record the lock holder, so after a crash its locks remain until their TTL expires", () => `: ${messageOf(error)}`);
     }
-    assert(seriesOf(this.#nextId) === BigInt(`0x${this.#seriesHex}`), "a lock's lease is of the recorded series");
+    assert(seriesOf(this.#nextId) === BigInt(`0x${this.#seriesHex}`), "a lock's lease ID belongs to the recorded series");
     return this.#nextId++;
   }
 
@@ -87,7 +87,7 @@ export class LockLeases {
     const series = seriesOf(random >> 1n) || 1n;
     this.#nextId = (series << COUNTER_BITS) + this.#firstCount;
     this.#seriesHex = series.toString(16).padStart(SERIES_DIGITS, "0");
-    assert(this.#seriesHex.length === SERIES_DIGITS, "a series fits its line");
+    assert(this.#seriesHex.length === SERIES_DIGITS, "a series ID has the fixed number of digits");
     this.#processName = nameOf(ownIdentity());
     this.#recorded.clear();
   }

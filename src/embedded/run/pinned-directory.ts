@@ -21,7 +21,7 @@ export class PinnedDirectory {
    * check doesn't read the disk, because the kernel caches an open directory.
    */
   isGone(): boolean {
-    assert(this.#isOpen, "only an open directory keeps its inode's number");
+    assert(this.#isOpen, "the directory is open, so its inode number cannot be reused");
     try {
       const { dev, ino } = statSync(this.path, { bigint: true });
       return dev !== this.#pinned.dev || ino !== this.#pinned.ino;
@@ -31,7 +31,7 @@ export class PinnedDirectory {
   }
 
   close(): void {
-    assert(this.#isOpen, "a descriptor is closed once: its number may be another file's by now");
+    assert(this.#isOpen, "a file descriptor is closed only once, because its number may be reused");
     this.#isOpen = false;
     closeSync(this.#descriptor);
   }

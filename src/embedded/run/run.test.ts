@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { holdersIn, LockLeases, ownIdentity, readSeries, runDirectoryOf, seriesOf, stateOf } from "./index.ts";
 
-test("a process counts as ended only in this boot and namespace", () => {
+test("a process is reported as exited only if it is from the same boot and PID namespace", () => {
   const own = ownIdentity();
   const ended = { ...own, pid: spawnSync("true").pid };
   const states = [own, ended, { ...ended, scope: "0" }].map((other) => stateOf(other, own));
@@ -15,7 +15,7 @@ test("a process counts as ended only in this boot and namespace", () => {
   assert.equal(stateOf({ ...own, startedAt: `${own.startedAt}1` }, own), own.startedAt === "0" ? "running" : "ended");
 });
 
-test("a program's own directory `run` is left alone", () => {
+test("an application's own `run` directory is not used as the member's runtime directory", () => {
   const dir = temporaryDirectory();
   mkdirSync(`${dir}/run/nginx`, { recursive: true });
   chmodSync(`${dir}/run`, 0o755);
@@ -28,7 +28,7 @@ async function recordedIn(run: string): Promise<Set<bigint>> {
   return new Set((await Promise.all(holdersIn(run).map(readSeries))).flat());
 }
 
-test("when the counter of a series overflows, a second series is recorded", async () => {
+test("LockLeases records a new lease ID series when its counter overflows", async () => {
   const run = temporaryDirectory();
   const idsLeft = 3n;
   const leases = new LockLeases({ firstCount: 2n ** 20n - idsLeft });
@@ -39,7 +39,7 @@ test("when the counter of a series overflows, a second series is recorded", asyn
   assert.deepEqual([await recordedIn(run), used.size], [used, 2]);
 });
 
-test("the threads of a process have one file, which gets a series again after a deletion", async () => {
+test("the threads of a process share one lock holder file, which is recreated after it is deleted", async () => {
   const run = temporaryDirectory();
   const threads = [new LockLeases(), new LockLeases(), new LockLeases()];
   const lockAll = () => new Set(threads.map((leases) => seriesOf(leases.issueId(run, LISTS))));
@@ -52,7 +52,7 @@ test("the threads of a process have one file, which gets a series again after a 
   assert.deepEqual(await recordedIn(run), used);
 });
 
-test("a member of 0.3.0 finds the series in a file's name, and so does this one", async () => {
+test("a lease ID series stored in the file name is readable by both 0.3.0 and the current version", async () => {
   const run = temporaryDirectory();
   const series = seriesOf(new LockLeases().issueId(run, { readsLists: false }));
   const [, named] = /^holder-([0-9a-f]{1,11})-[1-9]\d{0,8}-\d+-[0-9a-f]+$/.exec(readdirSync(run).join()) ?? [];

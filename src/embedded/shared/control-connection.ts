@@ -23,7 +23,7 @@ export class ControlConnection {
   /** Connects to the member in the data directory `dir`. Throws a system error if `dir` doesn't exist. */
   constructor(dir: string) {
     const { promise, resolve, reject } = Promise.withResolvers<Greeting | undefined>();
-    const timeoutMessage = `the member that runs in ${dir} has not answered for ${GREETING_MS_MAX / 1000} s; resume or kill it`;
+    const timeoutMessage = `the member in ${dir} has not responded for ${GREETING_MS_MAX / 1000} s; resume or kill it`;
     this.#socket = connectToMember(dir, "control").unref();
     // If the event loop has stalled, setImmediate lets it read a greeting that has already arrived before timing out.
     const deadline = setTimeout(() => setImmediate(() => reject(new Error(timeoutMessage))), GREETING_MS_MAX).unref();
@@ -42,7 +42,7 @@ export class ControlConnection {
 
   /** Sends a request. The returned promise resolves only when the connection closes, not when the request is sent. */
   send(type: Request["type"]): Promise<void> {
-    assert(this.isGreeted, "the member speaks first");
+    assert(this.isGreeted, "requests are sent only after the member's greeting");
     const request: Request = type === "attach" ? { type, process: nameOf(ownIdentity()), opensSqlite: true } : { type };
     if (this.#socket.writable) this.#socket.write(encode(request));
     return this.closed;

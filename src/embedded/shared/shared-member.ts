@@ -146,7 +146,7 @@ export class SharedMember extends MemberProcess {
 
       if (candidate?.hasExited) {
         const refused = candidate.refusal;
-        if (refused === undefined) return { problem: this.exited("exited during its start") };
+        if (refused === undefined) return { problem: this.exited("exited during startup") };
         const waitMs = (await hasRunningMember(this.dir)) ? IN_USE.privateMs : IN_USE.silentMs;
         const isStartupError = refused.type === "refused"; // otherwise the candidate only found the directory locked
         const hasTimedOut = performance.now() > firstStartMs + waitMs;
@@ -169,7 +169,7 @@ export class SharedMember extends MemberProcess {
    */
   async #tryConnect(): Promise<Outcome | undefined> {
     if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
-    assert(this.#connection?.isOpen !== true, "a program has one connection: a second would keep the member running");
+    assert(this.#connection?.isOpen !== true, "only one control connection is open, because a second would keep the member running");
     const connection = new ControlConnection(this.dir);
     this.#connection = connection;
     const greeting = await connection.greeting;
@@ -180,7 +180,8 @@ export class SharedMember extends MemberProcess {
     if (answer === "attach") return await this.#attach(connection, greeting);
     if (answer === "refuse")
       return finalFailure(
-        `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; use the same, or stop all its programs first`,
+        `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; ` +
+"use the same options, or first stop all processes that use this member",
       );
     this.#rememberProgram(greeting);
     // The remaining answers, "stop" and "upgrade", ask the member to exit, so that the next attempt can replace it.
@@ -194,7 +195,8 @@ export class SharedMember extends MemberProcess {
     const hasSameOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
     if (!hasSameOptions)
       console.error(
-        `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
+        `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` ` +
+"of the process that started it; to change them, stop all processes that use this member",
       );
     // A member of version 0.3.0 omits this field, and needs the application's locks recorded in an older file format.
     this.readsLists = greeting.readsLists === true;
@@ -221,7 +223,7 @@ export class SharedMember extends MemberProcess {
       if (completesStart) hasStarted = true;
     };
     await connection.send("attach"); // resolves when the connection closes
-    const exit = this.exited(hasStarted ? "has exited" : "exited during its start");
+    const exit = this.exited(hasStarted ? "has exited" : "exited during startup");
     if (outcome !== undefined) return outcome;
     if (!hasStarted) return { problem: exit };
     if (!this.ended.aborted) console.error(`keelson: restarting the embedded member, which ${exit}`);
