@@ -64,10 +64,10 @@ export async function renewLease(
   { timeoutMs }: { readonly timeoutMs: number },
 ): Promise<LeaseKeepAliveResponse> {
   const { promise, resolve, reject } = Promise.withResolvers<LeaseKeepAliveResponse>();
-  requestRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
+  requestRenewal(connection, id, { timeoutMs, useSecondConnection: false }).then(resolve, reject);
   const cancelTimer = startResponseTimer(connection.lateAfterMs, () => {
     // Errors of the hedged request are ignored. Only the original request can reject the promise.
-    requestRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined);
+    requestRenewal(connection, id, { timeoutMs, useSecondConnection: true }).then(resolve, () => undefined);
   });
   return await promise.finally(cancelTimer);
 }
@@ -75,12 +75,12 @@ export async function renewLease(
 async function requestRenewal(
   connection: Connection,
   id: bigint,
-  { timeoutMs, bypass }: { readonly timeoutMs: number; readonly bypass: boolean },
+  { timeoutMs, useSecondConnection }: { readonly timeoutMs: number; readonly useSecondConnection: boolean },
 ): Promise<LeaseKeepAliveResponse> {
   const { stream, endpoint } = await connection.duplex(LeaseService.method.leaseKeepAlive, {
     requireLeader: true,
     owesAnswer: true, // the member must respond as promptly as to a unary call
-    bypass, // whether to use the second connection
+    bypass: useSecondConnection,
   });
   const cancelTimer = startResponseTimer(timeoutMs, () => stream.cancel());
   try {
@@ -167,8 +167,7 @@ async function renewOnce(
     const response = await within(renewLease(connection, id, { timeoutMs }), { timeMs: expiresMs, signals });
     return response && { response, askedMs };
   } catch (error) {
-    // Discard the token if it was rejected, so that the next attempt authenticates again.
-    connection.refusesToken(error, token);
+    connection.discardTokenIfRejected(error, token);
     if (error instanceof RpcError && error.code !== "not-found") return undefined;
     throw error;
   } finally {

@@ -122,7 +122,7 @@ export class MaintenanceCalls {
         yield response;
       }
     } catch (error) {
-      const wasTokenRejected = this.#connection.refusesToken(error, token); // also discards a rejected token
+      const wasTokenRejected = this.#connection.discardTokenIfRejected(error, token);
       if (!wasTokenRejected || hasBegun) throw error;
       yield* this.#snapshotOnce(signal); // with a new token
     }

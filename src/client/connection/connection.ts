@@ -116,7 +116,7 @@ export class Connection {
   /** Selects the member that receives calls, and owns the HTTP/2 connections ("links") to it. */
   readonly #members: PickFirst;
   /** A second connection, opened on first use, for urgent streams that must not wait behind calls on `#members`. */
-  readonly #bypass: PickFirst;
+  readonly #secondConnection: PickFirst;
   /** A third connection, opened on first use, for `#retries`. It does not keep the process alive. */
   readonly #background: PickFirst;
   readonly #dialTimeoutMs: number;
@@ -186,7 +186,7 @@ export class Connection {
       silentAfterMs: options.dialKeepAliveTimeoutMs ?? KEEP_ALIVE_TIMEOUT_MS,
     };
     this.#members = new PickFirst(dialing);
-    this.#bypass = new PickFirst(dialing);
+    this.#secondConnection = new PickFirst(dialing);
     this.#background = new PickFirst({ ...dialing, isBackground: true });
   }
 
@@ -199,8 +199,13 @@ export class Connection {
    * @internal Returns whether `error` means that `token` (default: the current token) is invalid. If so, the token is
    * discarded and the next call authenticates again, unless another call has already replaced the token.
    */
+  discardTokenIfRejected(error: unknown, token?: Token): boolean {
+    return this.#signIn?.discardTokenIfRejected(error, token) === true;
+  }
+
+  /** @internal The former name of `discardTokenIfRejected`, kept because released type declarations include it. */
   refusesToken(error: unknown, token?: Token): boolean {
-    return this.#signIn?.refuses(error, token) === true;
+    return this.discardTokenIfRejected(error, token);
   }
 
   /** A signal that is aborted when the connection is closed. If a failure closed it, the reason is an RpcError. */
@@ -219,7 +224,7 @@ export class Connection {
     const metadata = this.#signIn?.lastMetadata;
     this.#members.close(cleanups.map(({ path, message }) => ({ path, message, metadata })));
     this.#cleanups.clear();
-    this.#bypass.close([]);
+    this.#secondConnection.close([]);
     this.#background.close([]);
   }
 
@@ -381,20 +386,19 @@ export class Connection {
     if (outcome === undefined) return undefined; // the other connection leads to a different address
     if (types.isUint8Array(outcome)) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
-    // This discards the token if the member rejected it.
-    this.refusesToken(refusal, token);
+    this.discardTokenIfRejected(refusal, token);
     return refusal.code === "permission-denied" ? STATUS_DENIED_VERSION : undefined;
   }
 
   /** @internal Switches away from a member that failed, unless that has happened already. */
   moveOn(endpoint: StreamLink): void {
     this.#members.leave(endpoint);
-    this.#bypass.leave(endpoint);
+    this.#secondConnection.leave(endpoint);
   }
 
   async #stream<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
-    { owesAnswer = false, bypass = false, ...options }: StreamOptions,
+    { owesAnswer = false, bypass: useSecondConnection = false, ...options }: StreamOptions,
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: MemberLink }> {
     const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
     // Opening a stream sends only headers, so it has no message and counts as a read.
@@ -403,7 +407,8 @@ export class Connection {
       encode: (message: MessageShape<I>) => toBinary(method.input, message),
       decode: (bytes: Uint8Array) => fromBinary(method.output, bytes),
     };
-    return await openStream(bypass ? this.#bypass : this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
+    const members = useSecondConnection ? this.#secondConnection : this.#members;
+    return await openStream(members, { ...request, isUrgent: owesAnswer }, (link) => {
       const headers = headersOf({ ...request, endpoint: link.endpoint });
       environment?.sending(link.channel.socket, request.path);
       const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });

@@ -51,7 +51,7 @@ export class SignIn {
     try {
       return await call(await addToken(context, token));
     } catch (error) {
-      if (!this.refuses(error, token)) throw error;
+      if (!this.discardTokenIfRejected(error, token)) throw error;
       // If a rejection follows an attempt with an unknown outcome, that attempt's error is the rejection's `cause`.
       const earlier = error instanceof RpcError && error.cause instanceof IndeterminateError ? error.cause : undefined;
       // If the new sign-in fails, `earlier` takes precedence: the caller must learn that the write may be applied.
@@ -69,7 +69,7 @@ export class SignIn {
    * Returns whether `error` means that `token` is invalid. If so, discards the cached token, unless another call has
    * already replaced it.
    */
-  refuses(error: unknown, token = this.#token): boolean {
+  discardTokenIfRejected(error: unknown, token = this.#token): boolean {
     const name = errorNameOf(error);
     if (name === undefined) return false;
     // If authentication has been enabled since, a call without a token runs as the user in the client certificate. It

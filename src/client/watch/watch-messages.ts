@@ -126,8 +126,8 @@ export async function* watchMessages(
         if (signal.aborted) break;
         if (!(error instanceof RpcError)) throw error;
         if (NON_RETRYABLE_CODES.includes(error.code)) {
-          // A rejected auth token is the exception. `refusesToken` discards it, so the retry authenticates again.
-          const wasTokenRejected = connection.refusesToken(error, token);
+          // A rejected auth token is the exception. It is discarded, so the retry authenticates again.
+          const wasTokenRejected = connection.discardTokenIfRejected(error, token);
           if (!wasTokenRejected) throw error;
         }
         const mayRetryCreation = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
