@@ -16,7 +16,7 @@ import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts"
 import { InputError } from "../platform/input/index.ts";
 import { writeStderr } from "../platform/terminal/index.ts";
 import { exitWhenOutputIsClosed } from "./closed-output.ts";
-import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
+import { withBooleanValues, moveGlobalFlags } from "./db/leading-flags.ts";
 import { exitOnUnhandledSignals } from "./init-signals.ts";
 import { programFor } from "./program.ts";
 
@@ -39,7 +39,7 @@ async function main(args: readonly string[]): Promise<void> {
 /** Rewrites `help X` as `X --help`. Otherwise, gives boolean flags a value and moves global flags after the command. */
 function normalizeArguments(args: readonly string[]): string[] {
   if (args[0] === "help") return [...args.slice(1), "--help"];
-  return [...withFlagsBehind(withBooleanValues(args))];
+  return [...moveGlobalFlags(withBooleanValues(args))];
 }
 
 function reportError(error: unknown): void {

@@ -18,7 +18,7 @@ async function parsed(line: string): Promise<Command> {
   return promise;
 }
 
-const CURES: Readonly<Record<string, RegExp>> = {
+const EXPECTED_ERRORS: Readonly<Record<string, RegExp>> = {
   "set a b": /^unknown command 'set'; use keelson put KEY VALUE$/,
   course: /keelson course simple-1, keelson course steps /,
   "course run": /\.\/run configs\/simple-1\.json, keelson course steps /,
@@ -63,7 +63,7 @@ const CURES: Readonly<Record<string, RegExp>> = {
   "trace view nowhere": /^nowhere: ENOENT: no such file or directory/,
 };
 
-for (const [line, message] of Object.entries(CURES))
+for (const [line, message] of Object.entries(EXPECTED_ERRORS))
   test(`the usage error for keelson ${line} suggests a fix`, () =>
     assert.rejects(parsed(line), { name: "ConfigError", message }));
 

@@ -221,8 +221,8 @@ describe("CLI database commands", () => {
     const words = ["--endpoints", endpoint, "--dial-timeout", "1s"];
     const get = await run([...words, "get", "k"]);
     const refused = `no endpoint can be reached; ${endpoint}: connect ECONNREFUSED ${endpoint}`;
-    const cure = "start a local cluster with `npm start`, or list the running members in --endpoints";
-    assert.deepEqual([get.status, get.stdout, get.stderr], [1, "", `Error: ${refused}; ${cure}\n`]);
+    const advice = "start a local cluster with `npm start`, or list the running members in --endpoints";
+    assert.deepEqual([get.status, get.stdout, get.stderr], [1, "", `Error: ${refused}; ${advice}\n`]);
     assert.equal((await run([...words, "move-leader", "1"])).stderr, get.stderr);
     const status = await run([...words, "endpoint", "status"]);
     assert.deepEqual(

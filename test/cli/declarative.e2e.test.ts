@@ -13,7 +13,7 @@ import { type Outcome, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The defaults are too short for a busy machine. */
-const PATIENT = { ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
+const LONG_TIMEOUTS = { ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
 
 function assertFails({ status, stderr }: Outcome, expected: number, message: RegExp): void {
   assert.match(stderr, message);
@@ -29,7 +29,7 @@ test("member trim removes stopped members with high host numbers, and --check ve
   assert.ok(low && middle && high);
   const trim = (count: number, ...flags: readonly string[]): Promise<Outcome> =>
     runKeelson(["member", "trim", `${count}`, "--peer-url=http://127.0.0.1:{n}", ...flags], {
-      env: { ...PATIENT, KEELSON_ENDPOINTS: low.clientUrl },
+      env: { ...LONG_TIMEOUTS, KEELSON_ENDPOINTS: low.clientUrl },
     });
   const stranger = `http://127.0.0.2:${portOf(high)}`;
   await eventually("a learner with another host is added", () => client.cluster.add(stranger, { isLearner: true }));
@@ -80,7 +80,7 @@ test("auth apply changes only the users and roles that differ from the file", as
   const apply = (text: string, env: NodeJS.ProcessEnv = {}): Promise<Outcome> => {
     writeFileSync(file, text);
     const words = ["auth", "apply", file, "--user=root", `--endpoints=${cluster.endpoints}`];
-    return runKeelson(words, { env: { ...PATIENT, ETCDCTL_PASSWORD: "r", R: "r", A: "a", ...env } });
+    return runKeelson(words, { env: { ...LONG_TIMEOUTS, ETCDCTL_PASSWORD: "r", R: "r", A: "a", ...env } });
   };
   const root = "root: { passwordEnv: R, roles: [root] }";
   const first = `
@@ -130,7 +130,7 @@ test("snapshot save --keep deletes older snapshots only after a success, and res
   for (const name of ["mine.db", ...older, "snapshot-20030101T000000Z.db.part"])
     writeFileSync(path.join(directory, name), "");
   const save = (...flags: readonly string[]): Promise<Outcome> =>
-    runKeelson(["snapshot", "save", directory, ...flags], { env: PATIENT });
+    runKeelson(["snapshot", "save", directory, ...flags], { env: LONG_TIMEOUTS });
 
   assertFails(await save(`--endpoints=${cluster.endpoints}`), 2, /backups is a directory; name a file, or add --keep/);
   assertFails(await save("--keep=1", `--endpoints=${cluster.endpoints}`, "--wal-dir=w"), 2, /needs --data-dir/);
@@ -156,7 +156,7 @@ test("snapshot save --keep spares the last snapshot of another cluster, and of a
   await using lost = await Cluster.start({ product: "keelson" });
   await using empty = await Cluster.start({ product: "keelson" });
   const save = (cluster: Cluster, ...words: readonly string[]): Promise<Outcome> =>
-    runKeelson(["snapshot", "save", ...words, `--endpoints=${cluster.endpoints}`], { env: PATIENT });
+    runKeelson(["snapshot", "save", ...words, `--endpoints=${cluster.endpoints}`], { env: LONG_TIMEOUTS });
   const released = execFileSync("tar", ["-xzOf", fixtureOf("59485f49", "stored.tar.gz"), "./backup.db"], {
     maxBuffer: 1 << 26,
   });

@@ -34,15 +34,15 @@ function txnWords(): readonly string[] {
 // There are no single quotes: etcdctl cuts such a word to a length that depends on the number of words.
 const LETTERS = [..."abz/=(){}#é日😀\u00a0\u3000\u2028\u0085\ufeff\v"];
 const ESCAPES = [" ", "\t", ...String.raw`\n \t \a \\ \" \x00 \xff \101 \u00e9 \U0001f600`.split(" ")];
-const SLIPS = ["", " ", '"', '"', "\\", "`", "“", ...String.raw`\d \x4 \400 \u12 \U00110000`.split(" ")];
+const TYPOS = ["", " ", '"', '"', "\\", "`", "“", ...String.raw`\d \x4 \400 \u12 \U00110000`.split(" ")];
 const FLAGS = {
   get: ["--prefix", "--from-key", "--limit=2", "--rev 7", "--keys-only", "--order=DESCEND", "--consistency=s"],
   put: ["--prev-kv", "--lease=1f", "--ignore-lease"],
   del: ["--prefix", "--from-key", "--prev-kv"],
 };
 
-/** Generates a one-line transaction. With `hasSlip`, one of its keys or values has a typing mistake. */
-function drawInput(prng: Prng, { hasSlip }: { readonly hasSlip: boolean }): string {
+/** Generates a one-line transaction. With `hasTypo`, one of its keys or values has a typing mistake. */
+function generateInput(prng: Prng, { hasTypo }: { readonly hasTypo: boolean }): string {
   const text = (parts: readonly string[]) =>
     Array.from({ length: prng.integer({ from: 0, to: 4 }) }, () => prng.pick(parts)).join("");
   const quoted = () => `"${text([...LETTERS, ...ESCAPES])}"`;
@@ -50,7 +50,7 @@ function drawInput(prng: Prng, { hasSlip }: { readonly hasSlip: boolean }): stri
   const typed = (right: string) => {
     const characters = [...right];
     const at = prng.integer({ from: 0, to: characters.length });
-    return hasSlip ? characters.toSpliced(at, prng.pick([0, 1]), prng.pick(SLIPS)).join("") : right;
+    return hasTypo ? characters.toSpliced(at, prng.pick([0, 1]), prng.pick(TYPOS)).join("") : right;
   };
   const name = prng.pick(["get", "put", "del", "del", "compare"] as const);
   if (name === "compare") {
@@ -81,11 +81,11 @@ test("txn parses a line as etcdctl does, and rejects only lines with a typo", {
 }, async () => {
   for (const seed of chosenSeeds(300)) {
     const prng = new Prng(seed);
-    const hasSlip = prng.chance(0.7);
-    const input = drawInput(prng, { hasSlip });
+    const hasTypo = prng.chance(0.7);
+    const input = generateInput(prng, { hasTypo });
     const ours = ourRequest(input);
     // Comments, and spaces before the parenthesis of a comparison, are Keelson extensions.
-    if (hasSlip && (ours === undefined || /[ \t]#|" \)/.test(input))) continue;
+    if (hasTypo && (ours === undefined || /[ \t]#|" \)/.test(input))) continue;
     const { stderr } = await runProgram("etcdctl", txnWords(), { input, env: { ETCDCTL_API: "3" } });
     const found = JSON.stringify({ input, ours, theirs: received, stderr });
     assert.deepEqual(received.splice(0), [ours], `${found}\nKEELSON_SEED=${seed} node --test ${import.meta.filename}`);

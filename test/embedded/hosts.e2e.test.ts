@@ -24,7 +24,7 @@ const OPTIONS: OpenOptions = {
 const COPY = path.join(project, "copy.mjs");
 copyFileSync(path.join(import.meta.dirname, "copy.js"), COPY);
 
-async function startCopy(machine: Machine, options: OpenOptions): Promise<RunningProgram> {
+async function startInstance(machine: Machine, options: OpenOptions): Promise<RunningProgram> {
   const copy = machine.start(
     `XDG_CACHE_HOME='${project}' exec '${process.execPath}' '${COPY}' '${JSON.stringify(options)}'`,
   );
@@ -55,7 +55,7 @@ class Service {
     const machine = this.#machines.get(name) ?? (await this.#network.addMachine(ADDRESSES[name]));
     if (!this.#machines.has(name)) await machine.run(`echo '${ADDRESSES.c} c.internal' >>/etc/hosts`);
     this.#machines.set(name, machine);
-    const copy = await startCopy(machine, { ...OPTIONS, name });
+    const copy = await startInstance(machine, { ...OPTIONS, name });
     this.#copies.set(name, copy);
     this.history.push(copy);
   }
@@ -136,7 +136,7 @@ test("embedded members form a cluster, and lose no write to kill -9, a rolling r
 
 test("a member that other hosts can reach warns if it has neither a secret nor certificates", { skip }, async () => {
   await using network = new Network();
-  const copy = await startCopy(await network.addMachine(ADDRESSES.a), { name: "a", cluster: { a: "10.0.0.1:2380" } });
+  const copy = await startInstance(await network.addMachine(ADDRESSES.a), { name: "a", cluster: { a: "10.0.0.1:2380" } });
   await copy.prints(/^keelson: .* WARN +every program that reaches http:\/\/10\.0\.0\.1:2380 .* set `secret`/m);
   assert.equal(await copy.stop("SIGTERM"), 0);
 });

@@ -40,7 +40,7 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
     await applyRoles(auth, user, declared);
     if (isNew || password === undefined) continue;
     // While authentication is disabled, passwords cannot be tested, and there are no tokens to invalidate.
-    if (isEnabled && (await signsIn(session, { name: user, password }))) continue;
+    if (isEnabled && (await canAuthenticate(session, { name: user, password }))) continue;
     await auth.changePassword(user, password);
     changed.push({ name: user, password });
   }
@@ -53,7 +53,7 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
  * password.
  */
 async function requireSignIn(session: Session, user: Login): Promise<void> {
-  if (await signsIn(session, user)) return;
+  if (await canAuthenticate(session, user)) return;
   throw new CommandFailure(
     `${user.name} can't sign in with the new password. A user created without a password cannot be given one: ` +
 `run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
@@ -85,7 +85,7 @@ async function applyRoles(auth: AuthCalls, user: string, { roles }: DeclaredUser
     await report(auth.revokeRole(user, role), `Role ${role} is revoked from user ${user}`);
 }
 
-async function signsIn({ connection, read }: Session, request: Login): Promise<boolean> {
+async function canAuthenticate({ connection, read }: Session, request: Login): Promise<boolean> {
   try {
     await connection.unary(Auth.method.authenticate, request, read);
     return true;

@@ -99,11 +99,11 @@ export async function findCurrentEndpoint({ flags, read }: Session): Promise<str
 /** Returns the successful responses. Prints each failure to standard error, and sets the exit status. */
 export function reportFailedEndpoints<T>(
   answers: readonly EndpointAnswer<T>[],
-  complain: (endpoint: string, reason: string) => string,
+  formatFailure: (endpoint: string, reason: string) => string,
 ): readonly { readonly endpoint: string; readonly answer: T }[] {
   const answered = answers.flatMap((one) => {
     if ("answer" in one) return [one];
-    writeStderr(`${printable(complain(one.endpoint, one.error.message))}\n`);
+    writeStderr(`${printable(formatFailure(one.endpoint, one.error.message))}\n`);
     process.exitCode = 1;
     return [];
   });

@@ -4,17 +4,17 @@ import { RpcError } from "../../client/index.ts";
 import { type Obstacle, UnreachableError } from "../../client/internal/index.ts";
 import { hintLine, unreachableHint } from "./hints.ts";
 
-const cureOf = (...obstacles: readonly Obstacle[]): string =>
+const hintOf = (...obstacles: readonly Obstacle[]): string =>
   unreachableHint(new UnreachableError(obstacles.map((obstacle) => ({ endpoint: "h:1", reason: "", obstacle })))) ??
   "none";
 
 test("the hint for an unreachable member depends on the cause of the connection failure", () => {
-  assert.match(cureOf("refused-locally"), /`npm start`/);
-  assert.match(cureOf("refused"), /--listen-client-urls/);
-  assert.match(cureOf("unknown-host"), /host name/);
-  assert.match(cureOf("silent"), /--dial-timeout/);
-  assert.match(cureOf("silent", "not-http2"), /peer port/);
-  assert.equal(cureOf("other"), "none");
+  assert.match(hintOf("refused-locally"), /`npm start`/);
+  assert.match(hintOf("refused"), /--listen-client-urls/);
+  assert.match(hintOf("unknown-host"), /host name/);
+  assert.match(hintOf("silent"), /--dial-timeout/);
+  assert.match(hintOf("silent", "not-http2"), /peer port/);
+  assert.equal(hintOf("other"), "none");
 });
 
 test("etcd's errors get a hint on a terminal only", () => {

@@ -57,7 +57,7 @@ const TARGETS = {
   VERSION: RangeRequest_SortTarget.VERSION,
 };
 
-export function getWords(): Command {
+export function getSyntax(): Command {
   return new Command("get")
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")
@@ -106,7 +106,7 @@ export function getWords(): Command {
     );
 }
 
-export function putWords(): Command {
+export function putSyntax(): Command {
   return new Command("put")
     .argument("<key>", "key to write")
     .argument("[value]", "value to write; use - or omit the value to read standard input")
@@ -123,7 +123,7 @@ export function putWords(): Command {
     .option("--ignore-lease", "keep the current lease");
 }
 
-export function deleteWords(): Command {
+export function deleteSyntax(): Command {
   return new Command("del")
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")

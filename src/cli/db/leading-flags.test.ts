@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withBooleanValues, withFlagsBehind } from "./leading-flags.ts";
+import { withBooleanValues, moveGlobalFlags } from "./leading-flags.ts";
 
-const moved = (line: string): string => withFlagsBehind(withBooleanValues(line.split(" "))).join(" ");
+const moved = (line: string): string => moveGlobalFlags(withBooleanValues(line.split(" "))).join(" ");
 
 test("global flags before the command are moved after its arguments", () => {
   assert.equal(moved("--endpoints h:1 get k"), "get k --endpoints h:1");

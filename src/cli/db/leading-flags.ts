@@ -29,13 +29,13 @@ export function withBooleanValues(words: readonly string[]): readonly string[] {
 }
 
 /** Moves shared flags that precede the command or subcommand to the end of the arguments, or to just before `--`. */
-export function withFlagsBehind(words: readonly string[]): readonly string[] {
-  const moved = withLeadingFlagsBehind(words);
+export function moveGlobalFlags(words: readonly string[]): readonly string[] {
+  const moved = moveLeadingFlags(words);
   const [command = "", ...rest] = moved;
-  return WITH_SUBCOMMANDS.includes(command) ? [command, ...withLeadingFlagsBehind(rest)] : moved;
+  return WITH_SUBCOMMANDS.includes(command) ? [command, ...moveLeadingFlags(rest)] : moved;
 }
 
-function withLeadingFlagsBehind(words: readonly string[]): readonly string[] {
+function moveLeadingFlags(words: readonly string[]): readonly string[] {
   let leading = 0;
   while (leading < words.length) {
     const length = flagLength(words[leading] ?? "");

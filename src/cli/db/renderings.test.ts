@@ -139,17 +139,17 @@ test("on a terminal, control characters in keys and values are escaped, except f
 test("names and messages from a server can't add a line or control the terminal, in any format", () => {
   const outputsWith = (name: string): readonly string[] => {
     const members = [{ ID: 1n, name, peerURLs: [name], clientURLs: [name] }];
-    const sick = { endpoint: name, tookMs: 1, error: name };
+    const failing = { endpoint: name, tookMs: 1, error: name };
     const renderings = [
       membersRendering(create(MemberListResponseSchema, { members })),
       memberAddedRendering("new", create(MemberAddResponseSchema, { members })),
       statusRendering([{ endpoint: name, status: create(StatusResponseSchema, { version: name, errors: [name] }) }]),
-      healthRendering([sick, { ...sick, error: undefined }]),
+      healthRendering([failing, { ...failing, error: undefined }]),
       usersRendering(create(AuthUserListResponseSchema, { users: [name] })),
       userRendering(name, create(AuthUserGetResponseSchema, { roles: [name] })),
       rolesRendering(create(AuthRoleListResponseSchema, { roles: [name] })),
     ];
-    return [healthLine(sick), ...renderings.flatMap((rendering) => FORMATS.map((format) => text(rendering, format)))];
+    return [healthLine(failing), ...renderings.flatMap((rendering) => FORMATS.map((format) => text(rendering, format)))];
   };
   const lineCounts = (outputs: readonly string[]) => outputs.map((output) => output.split("\n").length);
   const outputs = outputsWith("a\nforged\r\u001b[31m\u009b\u202e");

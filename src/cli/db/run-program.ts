@@ -33,8 +33,8 @@ export function startProgram(
   if (program === "") throw new CommandFailure("cannot run the program: its name is empty");
   const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environment } });
   const exited = new Promise<number>((resolve, reject) => {
-    const cure = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
-    child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${cure}`)));
+    const advice = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
+    child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${advice}`)));
     child.on("close", (status, by) => resolve(status ?? 128 + (by === null ? 0 : constants.signals[by])));
   });
   return { child, exited };

@@ -7,7 +7,7 @@ import { continueWhenOutputIsClosed } from "../closed-output.ts";
 import { rangeRendering } from "./output/kv-renderings.ts";
 import { CommandFailure, type Session, TERMINATING_SIGNALS, untilInterrupted, whenAborted } from "./session.ts";
 
-interface Contest<Held> {
+interface LeasedResource<Held> {
   /** The name of the resource in messages. */
   readonly subject: "lock" | "leadership";
   readonly ttlSeconds: number;
@@ -21,17 +21,17 @@ interface Contest<Held> {
  * Grants a lease, calls `acquire` and `hold`, and revokes the lease, which deletes its key. Throws CommandFailure if a
  * signal arrives before `hold` starts, or if the lease is lost before `hold` returns.
  */
-export async function holdWithLease<Held>(session: Session, contest: Contest<Held>): Promise<void> {
-  const { subject, ttlSeconds } = contest;
+export async function holdWithLease<Held>(session: Session, resource: LeasedResource<Held>): Promise<void> {
+  const { subject, ttlSeconds } = resource;
   const { signal, stop } = untilInterrupted(TERMINATING_SIGNALS);
   let lease: KeptLease | undefined;
   let isHeld = false;
   try {
     lease = await grantLease(session, ttlSeconds, signal);
-    const held = await contest.acquire(lease, signal);
+    const held = await resource.acquire(lease, signal);
     signal.throwIfAborted();
     isHeld = true;
-    if (!lease.lost.aborted) await contest.hold(held, AbortSignal.any([signal, lease.lost]), lease.lost);
+    if (!lease.lost.aborted) await resource.hold(held, AbortSignal.any([signal, lease.lost]), lease.lost);
     if (lease.lost.aborted) throw new CommandFailure(`lost the ${subject}: its lease could not be renewed in time`);
   } catch (error) {
     if (signal.aborted && !isHeld) throw new CommandFailure(`interrupted while waiting for the ${subject}`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
+import { expendable, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
 
 /** Builds 10-byte snapshots, newest first and named by index. "1@5" means cluster 1 at revision 5. */
 function seriesOf(...origins: readonly string[]): readonly Snapshot[] {
@@ -25,6 +25,6 @@ for (const [name, origins, expected] of [
 
 test("--make-room deletes the oldest snapshots first, and only if that frees enough space", () => {
   const series = seriesOf("2@3", "2@2", "2@1", "1@9", "1@5");
-  const results = [1, 10, 11, 30, 31].map((bytes) => positionsOf(toDeleteForRoom(series, bytes)));
+  const results = [1, 10, 11, 30, 31].map((bytes) => positionsOf(selectToFreeSpace(series, bytes)));
   assert.deepEqual(results, [[4], [4], [4, 2], [4, 2, 1], undefined]);
 });

@@ -28,7 +28,7 @@ export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
 }
 
 /** Returns the oldest expendable snapshots whose deletion frees `lackingBytes`, or undefined if that is impossible. */
-export function toDeleteForRoom(series: readonly Snapshot[], lackingBytes: number): readonly Snapshot[] | undefined {
+export function selectToFreeSpace(series: readonly Snapshot[], lackingBytes: number): readonly Snapshot[] | undefined {
   const oldestFirst = expendable(series).toReversed();
   let freedBytes = 0;
   for (const [position, { bytes }] of oldestFirst.entries()) {

@@ -6,7 +6,7 @@ import { freeBytes } from "../../platform/files/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { readOrigin, ServerConfigError } from "../../server/index.ts";
 import { CommandFailure } from "./session.ts";
-import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
+import { expendable, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
 
 const NAME = /^snapshot-\d{8}T\d{6}Z\.db$/;
 /** Allows for file system metadata. */
@@ -53,10 +53,10 @@ export async function saveInSeries(directory: string, { keep, makeRoom, save }: 
 function reserve(directory: string, bytes: number): void {
   const lackingBytes = bytes * OVERHEAD_FACTOR - freeBytes(directory);
   if (lackingBytes <= 0) return;
-  const doomed = toDeleteForRoom(seriesIn(directory).map(inspectSnapshot), lackingBytes);
-  const outcome = doomed === undefined ? "even without the older ones" : "so fewer than --keep remain";
+  const toDelete = selectToFreeSpace(seriesIn(directory).map(inspectSnapshot), lackingBytes);
+  const outcome = toDelete === undefined ? "even without the older ones" : "so fewer than --keep remain";
   writeStderr(`warning: ${directory} has no space for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
-  for (const { file } of doomed ?? []) remove(file);
+  for (const { file } of toDelete ?? []) remove(file);
 }
 
 /** Reads a snapshot's size and origin. An unreadable file may still be valid, and must not block new backups. */

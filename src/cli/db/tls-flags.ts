@@ -40,9 +40,9 @@ export function tlsFor(endpoints: readonly string[], flags: TlsFlags): Pick<Conn
   // An empty value counts as unset, so it can override a variable.
   const file = (path = ""): TlsOptions["ca"] => (path === "" ? undefined : { file: path });
   const files = { ca: file(cacert), cert: file(cert), key: file(key) };
-  const isAsked = Object.values(files).some((one) => one !== undefined) || !insecureTransport;
+  const wantsTls = Object.values(files).some((one) => one !== undefined) || !insecureTransport;
   // As in etcdctl, --insecure-skip-tls-verify alone doesn't turn TLS on.
-  if (!isAsked && !endpoints.some((endpoint) => /^https:/i.test(endpoint.trim()))) return {};
+  if (!wantsTls && !endpoints.some((endpoint) => /^https:/i.test(endpoint.trim()))) return {};
   return { tls: { ...files, serverName, insecureSkipVerify: insecureSkipTlsVerify } };
 }
 

@@ -17,12 +17,12 @@ import { ConfigError } from "../flags.ts";
 import {
   type DeleteFlags,
   deleteRequestOf,
-  deleteWords,
+  deleteSyntax,
   type GetFlags,
-  getWords,
+  getSyntax,
   type PutFlags,
   putRequestOf,
-  putWords,
+  putSyntax,
   rangeRequestOf,
 } from "./kv-requests.ts";
 import { unquotePrefix } from "./quoted-text.ts";
@@ -165,13 +165,13 @@ function parseOperationWords([name, ...words]: readonly Word[]): Operation | und
   const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
   switch (name?.latin1) {
     case "get": {
-      const { args, flags } = read<GetFlags>(getWords(), words);
+      const { args, flags } = read<GetFlags>(getSyntax(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
       return { request: { case: "requestRange", value: rangeRequestOf(bytes(key), end, flags) } };
     }
     case "put": {
-      const { args, flags } = read<PutFlags>(putWords(), words);
+      const { args, flags } = read<PutFlags>(putSyntax(), words);
       const [key = "", value] = args;
       if (flags.ttl !== undefined)
         throw new ConfigError("--ttl is not supported in a transaction; grant a lease, and pass its ID with --lease");
@@ -179,10 +179,10 @@ function parseOperationWords([name, ...words]: readonly Word[]): Operation | und
       return { request: { case: "requestPut", value: putRequestOf(bytes(key), bytes(value ?? ""), flags) } };
     }
     case "del": {
-      const { args, flags } = read<DeleteFlags>(deleteWords(), words);
+      const { args, flags } = read<DeleteFlags>(deleteSyntax(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
-      if (end !== undefined && words.some(({ isDoubtful }) => isDoubtful))
+      if (end !== undefined && words.some(({ isAmbiguous }) => isAmbiguous))
         throw new ConfigError(
           'this would delete a range of keys; put the whole key, or each end of the range, in "quotes"',
         );

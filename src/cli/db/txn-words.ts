@@ -8,7 +8,7 @@ export interface Word {
   /** Has one character per byte. */
   readonly latin1: string;
   /** The word has no quotes, but looks like a part of a quoted text or a comment: `dir/"old`, `“old` or `old\`. */
-  readonly isDoubtful: boolean;
+  readonly isAmbiguous: boolean;
 }
 
 /** As in etcdctl, only these separate words. A no-break space is a part of its word. */
@@ -30,7 +30,7 @@ export function splitWords(line: string): readonly Word[] {
   const words: Word[] = [];
   for (let rest = trimmed(line); rest !== "" && !isComment(rest, words); ) {
     const next = firstWord(rest);
-    words.push({ latin1: Buffer.from(next.bytes).toString("latin1"), isDoubtful: next.isDoubtful ?? false });
+    words.push({ latin1: Buffer.from(next.bytes).toString("latin1"), isAmbiguous: next.isAmbiguous ?? false });
     if (UNQUOTED.test(next.rest) && !next.rest.startsWith("# "))
       throw new ConfigError(
         'invalid syntax: text follows a closing quote; add a space, or write \\" within double quotes',
@@ -46,10 +46,10 @@ function isComment(rest: string, [name, ...words]: readonly Word[]): boolean {
   const [key] = words;
   return name?.latin1 === "put"
     ? words.length >= 2
-    : key !== undefined && !(key.isDoubtful && key.latin1.startsWith("#"));
+    : key !== undefined && !(key.isAmbiguous && key.latin1.startsWith("#"));
 }
 
-function firstWord(text: string): { readonly bytes: Uint8Array; readonly rest: string; readonly isDoubtful?: boolean } {
+function firstWord(text: string): { readonly bytes: Uint8Array; readonly rest: string; readonly isAmbiguous?: boolean } {
   if (text.startsWith('"')) {
     const quoted = unquotePrefix(text);
     if (quoted !== undefined) return quoted;
@@ -66,6 +66,6 @@ function firstWord(text: string): { readonly bytes: Uint8Array; readonly rest: s
   return {
     bytes: Buffer.from(word),
     rest: text.slice(word.length),
-    isDoubtful: /[`\p{Quotation_Mark}]|^#|\\$/u.test(word),
+    isAmbiguous: /[`\p{Quotation_Mark}]|^#|\\$/u.test(word),
   };
 }

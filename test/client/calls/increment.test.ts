@@ -85,7 +85,7 @@ test("an increment needs permission to read and to write its key", async () => {
 test("an increment whose response is lost is not retried", async (t) => {
   await using testbed = await start();
   const client = testbed.client();
-  testbed.loseNextWriteAnswer(t);
+  testbed.loseNextWriteResponse(t);
   await assert.rejects(client.increment("n"), IndeterminateError);
   assert.equal((await client.getKey("n"))?.text, "1");
 });

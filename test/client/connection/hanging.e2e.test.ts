@@ -15,7 +15,7 @@ interface Two extends AsyncDisposable {
 }
 
 /** Creates two proxies to one member, which act as two members of a cluster that can hang independently. */
-async function twoWays(served: ServedMember): Promise<Two> {
+async function twoProxies(served: ServedMember): Promise<Two> {
   const cables = [await Cable.to(served.address), await Cable.to(served.address)] as const;
   return {
     cables,
@@ -27,7 +27,7 @@ async function twoWays(served: ServedMember): Promise<Two> {
 }
 
 /** Returns a client that is connected through the first proxy. On a busy machine, the second could otherwise win. */
-async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOptions> = {}): Promise<Client> {
+async function connectToFirst({ cables, endpoints }: Two, options: Partial<ConnectionOptions> = {}): Promise<Client> {
   const client = new Client({ endpoints, dialTimeoutMs: 10_000, ...options });
   cables[1].connectionsMax = 0;
   await client.get("k");
@@ -37,7 +37,7 @@ async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOp
 
 test("a client whose first endpoint hangs connects to the second endpoint", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
+  await using ways = await twoProxies(served);
   ways.cables[0].hold();
   await using client = new Client({ endpoints: ways.endpoints });
   await client.put("k", "v");
@@ -47,8 +47,8 @@ test("a client whose first endpoint hangs connects to the second endpoint", asyn
 
 test("when the current member hangs, reads fail over and an in-flight write keeps waiting for its response", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
-  await using client = await atFirst(ways);
+  await using ways = await twoProxies(served);
+  await using client = await connectToFirst(ways);
   await client.put("k", "v");
   ways.cables[0].hold();
   const write = client.put("k", "late");
@@ -81,8 +81,8 @@ describe("failover when every call is aborted before the liveness timeout", { co
   for (const [name, call] of Object.entries(calls)) {
     test(`${name} fail over from a hung member`, async () => {
       await using served = await serveMember();
-      await using ways = await twoWays(served);
-      await using client = await atFirst(ways);
+      await using ways = await twoProxies(served);
+      await using client = await connectToFirst(ways);
       ways.cables[0].hold();
       await untilAnswered(() => call(client), 50);
     });
@@ -97,10 +97,10 @@ describe("failover when every call is aborted before the liveness timeout", { co
 
   test("a single aborted call triggers failover, even if the client is then idle", { timeout: 30_000 }, async () => {
     await using served = await serveMember();
-    await using ways = await twoWays(served);
+    await using ways = await twoProxies(served);
     const closed = Promise.withResolvers<void>();
     ways.cables[0].tap = (near) => near.on("close", () => closed.resolve());
-    await using client = await atFirst(ways);
+    await using client = await connectToFirst(ways);
     ways.cables[0].swallow();
     await assert.rejects(client.get("k", { signal: AbortSignal.timeout(10) }), { code: "cancelled" });
     await closed.promise;
@@ -111,8 +111,8 @@ describe("failover when every call is aborted before the liveness timeout", { co
 
 test("a watch fails over from a hung member without losing events", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
-  await using client = await atFirst(ways);
+  await using ways = await twoProxies(served);
+  await using client = await connectToFirst(ways);
   await using other = new Client({ endpoints: [served.address] });
   await using watcher = client.watch("k");
   await watcher.ready();
@@ -130,8 +130,8 @@ test("a watch fails over from a hung member without losing events", async () => 
 
 test("creating a watch starts a liveness check, as a unary call does", async (t) => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
-  await using client = await atFirst(ways);
+  await using ways = await twoProxies(served);
+  await using client = await connectToFirst(ways);
   const began = t.mock.method(Liveness.prototype, "began");
   ways.cables[0].forget();
   await client.watch("k").ready();
@@ -151,10 +151,10 @@ test("a watch fails over from a member that responds only to pings", async () =>
 
 test("a read is not retried at another member after half its timeout if its response is already arriving", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
+  await using ways = await twoProxies(served);
   const accepted = Promise.withResolvers<net.Socket>();
   ways.cables[0].tap = (_near, far) => accepted.resolve(far);
-  await using client = await atFirst(ways, { dialKeepAliveTimeMs: 60_000 });
+  await using client = await connectToFirst(ways, { dialKeepAliveTimeMs: 60_000 });
   await client.put("k", Buffer.alloc(1_000_000));
   const far = await accepted.promise;
   const read = client.connection.unary(KV.method.range, { key: Buffer.from("k") }, { kind: "read", timeoutMs: 4000 });
@@ -187,8 +187,8 @@ test("a signal cancels a call that is waiting for authentication, and the call i
 
 test("rejected calls, cancelled calls and closed watches do not cause a failover", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
-  await using client = await atFirst(ways);
+  await using ways = await twoProxies(served);
+  await using client = await connectToFirst(ways);
   await assert.rejects(client.put("", "v"), { code: "invalid-argument" });
   await assert.rejects(client.revokeLease(5n), { code: "not-found" });
   await using watcher = client.watch("k");
@@ -207,8 +207,8 @@ test("rejected calls, cancelled calls and closed watches do not cause a failover
 
 test("a cancelled write is reset: a hung member that hasn't read it doesn't apply it when it resumes", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
-  await using client = await atFirst(ways);
+  await using ways = await twoProxies(served);
+  await using client = await connectToFirst(ways);
   await client.put("k", "v");
   ways.cables[0].hold();
   const error = await client.put("k", "old", { signal: AbortSignal.timeout(50) }).catch((error: unknown) => error);
@@ -223,7 +223,7 @@ test("a cancelled write is reset: a hung member that hasn't read it doesn't appl
 
 test("closing a watch while it connects ends its iteration and rejects ready()", async () => {
   await using served = await serveMember();
-  await using ways = await twoWays(served);
+  await using ways = await twoProxies(served);
   for (const cable of ways.cables) cable.hold();
   await using client = new Client({ endpoints: ways.endpoints });
   const watcher = client.watch("k");
@@ -238,7 +238,7 @@ test("closing a watch while it connects ends its iteration and rejects ready()",
 
 test("the client opens more connections when it reaches the stream limit", async () => {
   await using served = await serveMember({ streamsMax: 3 });
-  await using ways = await twoWays(served);
+  await using ways = await twoProxies(served);
   await using client = new Client({ endpoints: [ways.endpoints[0] ?? ""] });
   const watchers = Array.from({ length: 8 }, () => client.watch("k"));
   await Promise.all(watchers.map((watcher) => watcher.ready()));

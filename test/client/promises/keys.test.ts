@@ -154,8 +154,8 @@ for (const version of VERSIONS) {
       for (const [name, write] of Object.entries(WRITES)) {
         const program = stage.program();
         await write(program.client, "first", { ttlSeconds: 50 }); // the client learns what the cluster supports
-        if (version === 4) program.afterNext("LeaseGrant", () => stage.loseNextAnswer(program));
-        else stage.loseNextAnswer(program);
+        if (version === 4) program.afterNext("LeaseGrant", () => stage.loseNextResponse(program));
+        else stage.loseNextResponse(program);
         await assert.rejects(write(program.client, name, { ttlSeconds: 50 }), IndeterminateError, name);
         await stage.sleep(100);
         assert.deepEqual([(await stage.other.getKey(name))?.version, await stage.ttlOf(name)], [1, 50], name);
@@ -356,7 +356,7 @@ describe("update and transaction", () => {
           return String(++runs);
         };
         await Promise.all([run(program.client, slow), program.client.update("k", () => undefined)]);
-        stage.loseNextAnswer(program);
+        stage.loseNextResponse(program);
         await assert.rejects(run(program.client, slow), IndeterminateError);
         assert.deepEqual([runs, (await stage.other.getKey("k"))?.text], [2, "2"]);
       },

@@ -258,7 +258,7 @@ describe("a lease", () => {
     const taken = { name: "RpcError", code: "failed-precondition" };
     await assert.rejects(program.client.lease(60, { id: 7n }), taken);
     await assert.rejects(program.client.grantLease(60, { id: 7n }), taken);
-    stage.loseNextAnswer(program);
+    stage.loseNextResponse(program);
     assert.deepEqual(await program.client.grantLease(60, { id: 7n }), { id: 7n, ttlSeconds: 60 });
   });
 
@@ -270,7 +270,7 @@ describe("a lease", () => {
 
   testOnStage("a lease whose grant response is lost learns its TTL from the first renewal", async (stage) => {
     const program = stage.program();
-    stage.loseNextAnswer(program);
+    stage.loseNextResponse(program);
     await program.client.lease(1);
     await stage.sleep(2100);
     assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
@@ -493,7 +493,7 @@ describe("the requests of a lock", () => {
     async (stage) => {
       const program = stage.program({ requestTimeoutMs: 1000 });
       const lock = await program.client.lock("name");
-      stage.loseNextAnswer(program);
+      stage.loseNextResponse(program);
       await lock.release();
       const beganMs = stage.nowMs;
       const reconnect = await program.client.lock("name", { ttlSeconds: 6 }, () => program.cutOff());

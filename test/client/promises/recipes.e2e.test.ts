@@ -64,7 +64,7 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
       "once keeps its key if the write's response is lost, and close() does not recreate a deleted key",
       async (stage) => {
         const program = stage.program();
-        const loseAnswer = (): void => stage.loseNextAnswer(program);
+        const loseAnswer = (): void => stage.loseNextResponse(program);
         if (ifInterrupted === "skip") program.afterNext("Range", loseAnswer);
         await program.client.once("k", () => ifInterrupted === "rerun" && loseAnswer(), { ifInterrupted });
         await stage.sleep(2000);

@@ -159,7 +159,7 @@ export class Stage {
   }
 
   /** Breaks the program's connection after the first member applies its next write, so the response is lost. */
-  loseNextAnswer(program: Program): void {
+  loseNextResponse(program: Program): void {
     this.onNextWrite((apply) => apply().finally(() => program.disconnect()));
   }
 }

@@ -18,7 +18,7 @@ export function errorTests(transport: Transport): void {
   test("a write whose response is lost is indeterminate, and is applied once", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    testbed.loseNextWriteAnswer(t);
+    testbed.loseNextWriteResponse(t);
     await assert.rejects(client.put("k", "v"), { name: "IndeterminateError", code: "unavailable" });
     assert.equal((await client.getKey("k"))?.version, 1);
   });

@@ -162,7 +162,7 @@ export function lockTests(transport: Transport): void {
   test("a lease grant whose response is lost is retried with the same id, and creates one lease", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    const commands = testbed.loseNextWriteAnswer(t);
+    const commands = testbed.loseNextWriteResponse(t);
     const lease = await client.lease(30);
     assert.equal(commands(), 2);
     assert.deepEqual(await client.leases(), [lease.id]);

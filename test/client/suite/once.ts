@@ -102,7 +102,7 @@ export function onceTests(transport: Transport): void {
       const txn = client.txn.bind(client);
       let writes = (): number => 0;
       const loseResponse = () => {
-        writes = testbed.loseNextWriteAnswer(t);
+        writes = testbed.loseNextWriteResponse(t);
         return txn();
       };
       t.mock.method(client, "txn", loseResponse, { times: 1 });

@@ -59,7 +59,7 @@ export class Testbed implements AsyncDisposable {
    * Cuts `route` when the first member has applied its next write, before it responds. Returns a function that counts
    * the member's writes.
    */
-  loseNextWriteAnswer(t: TestContext): () => number {
+  loseNextWriteResponse(t: TestContext): () => number {
     const member: Member = this.cluster.at(0).member;
     const execute = member.execute.bind(member);
     const { mock } = t.mock.method(member, "execute");

@@ -10,7 +10,7 @@ import {
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { authStatusRendering, doneRendering } from "../output/auth-renderings.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
-import { untilSettled } from "../until-settled.ts";
+import { retryTransient } from "../retry-transient.ts";
 
 const HELP = `
 Before you enable authentication, create the root user, who has full access:
@@ -93,5 +93,5 @@ async function apply(file: string, flags: DatabaseFlags): Promise<void> {
     import("../apply-users.ts"),
   ]);
   const declared = readUsersFile(file, process.env);
-  await inSession(flags, (session) => untilSettled(session, () => applyUsers(session, declared)));
+  await inSession(flags, (session) => retryTransient(session, () => applyUsers(session, declared)));
 }

@@ -1,7 +1,7 @@
 // `keelson del`: deletes keys.
 import type { Command } from "commander";
 import { deleteRange } from "../../../client/kv/index.ts";
-import { type DeleteFlags, deleteRequestOf, deleteWords } from "../kv-requests.ts";
+import { type DeleteFlags, deleteRequestOf, deleteSyntax } from "../kv-requests.ts";
 import { deleteRendering } from "../output/kv-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 
@@ -12,7 +12,7 @@ Examples:
   keelson del a c --prev-kv                deletes and prints the range [a, c)`;
 
 export function delCommand(): Command {
-  return withDatabaseFlags(deleteWords())
+  return withDatabaseFlags(deleteSyntax())
     .description("Deletes a key or a range of keys. Prints the number of deleted keys.")
     .addHelpText("after", HELP)
     .action(async (key: string, rangeEnd: string | undefined, flags: DeleteFlags & DatabaseFlags) => {

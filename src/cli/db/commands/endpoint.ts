@@ -76,12 +76,12 @@ function healthCommand(): Command {
       const healths = await Promise.all(endpoints.map((endpoint) => checkHealth(endpoint, session)));
       continueWhenOutputIsClosed();
       session.print(healthRendering(healths));
-      const sick = healths.filter(({ error }) => error !== undefined);
-      if (flags.writeOut === "simple") writeStderr(sick.map(healthLine).join(""));
+      const failing = healths.filter(({ error }) => error !== undefined);
+      if (flags.writeOut === "simple") writeStderr(failing.map(healthLine).join(""));
       const healthy = healths.find(({ error }) => error === undefined);
-      if (healthy === undefined) writeStderr(hintLine(sick[0]?.failure, process.stderr));
+      if (healthy === undefined) writeStderr(hintLine(failing[0]?.failure, process.stderr));
       else await warnOfAlarms(healthy.endpoint, session);
-      if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
+      if (failing.length > 0) throw new CommandFailure("unhealthy cluster");
     });
 }
 

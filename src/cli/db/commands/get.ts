@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { range, rangeChunks } from "../../../client/kv/index.ts";
 import type { RangeResponse } from "../../../protocol/etcd/proto/index.ts";
 import { ConfigError } from "../../flags.ts";
-import { type GetFlags, getWords, rangeRequestOf } from "../kv-requests.ts";
+import { type GetFlags, getSyntax, rangeRequestOf } from "../kv-requests.ts";
 import { rangeRendering } from "../output/kv-renderings.ts";
 import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
 
@@ -21,7 +21,7 @@ If the key does not exist, the command prints nothing and exits with status 0.`;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export function getCommand(): Command {
-  return withDatabaseFlags(getWords())
+  return withDatabaseFlags(getSyntax())
     .description("Reads a key or a range of keys. Prints each key and its value on separate lines.")
     .option("--stream", "receive a large range in chunks; cannot be combined with sorting or revision filters")
     .addHelpText("after", HELP)

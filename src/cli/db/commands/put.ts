@@ -5,7 +5,7 @@ import { put } from "../../../client/kv/index.ts";
 import { readStandardInput } from "../../../platform/input/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
-import { type PutFlags, putRequestOf, putWords } from "../kv-requests.ts";
+import { type PutFlags, putRequestOf, putSyntax } from "../kv-requests.ts";
 import { putRendering } from "../output/kv-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 
@@ -19,7 +19,7 @@ Examples:
   keelson put greeting --ignore-value      a new version with the same value`;
 
 export function putCommand(): Command {
-  return withDatabaseFlags(putWords())
+  return withDatabaseFlags(putSyntax())
     .description("Creates or updates a key.")
     .addHelpText("after", HELP)
     .action(async (key: string, value: string | undefined, flags: PutFlags & DatabaseFlags) => {
