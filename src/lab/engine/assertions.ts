@@ -1,7 +1,11 @@
-// Failed assertions in code whose errors someone catches. An app would take one in a fake for an outage, and retry.
+// Reports failed assertions even if the caller catches the error. Otherwise, an application would mistake a failed
+// assertion in a fake service for an outage, and retry.
 import { currentIncarnation } from "./incarnation.ts";
 
-/** Settles as `act` does. An assertion of node:assert, Chai, Vitest or Jest that fails in it also fails the run. */
+/**
+ * Runs `act` and passes on its result or error. An assertion error from node:assert, Chai, Vitest or Jest also fails
+ * the simulation run.
+ */
 export async function failOnAssertion<Result>(act: () => Result): Promise<Awaited<Result>> {
   try {
     return await act();

@@ -9,14 +9,14 @@ const CALL_FRAMES: readonly number[] = [FRAME.headers, FRAME.data];
 export class CallLabels {
   readonly #readers = { client: new FrameReader({ peer: "client" }), server: new FrameReader({ peer: "server" }) };
   readonly #decoder = new HeaderDecoder({ listBytesMax: Number.POSITIVE_INFINITY });
-  /** By stream. */
+  /** The gRPC method of each HTTP/2 stream, by stream ID. */
   readonly #methods = new Map<number, string>();
   /** The fragments of the client's unfinished header block. */
   #block: Uint8Array[] = [];
 
   /**
-   * "Txn", "Watch response", "cancel Watch". Call it with every packet, in order. Packets without a call are shown as
-   * heartbeats.
+   * Returns a label such as "Txn", "Watch response" or "cancel Watch". Must be called with every packet, in order.
+   * Packets that belong to no call are marked as heartbeats.
    */
   labelOf(sender: Side, bytes: Uint8Array): PacketLabel {
     const reader = this.#readers[sender];
@@ -38,7 +38,7 @@ export class CallLabels {
     return { message, bytes: bytes.length, ...(names.size > 1 && { summary: [...names].join(", ") }) };
   }
 
-  /** Our client sends neither padding nor priorities, so the fragments are the block. */
+  /** Decodes the method name. Our client sends no padding or priorities, so the payloads can simply be concatenated. */
   #takeMethod(): string {
     const fields = this.#decoder.decode(Buffer.concat(this.#block));
     this.#block = [];

@@ -1,4 +1,4 @@
-// Faults of processes: their effects, their numbers for shrinking, and the draws of `chaos`.
+// Injects process faults, numbers them so that shrinking can omit them, and generates the random faults for `chaos`.
 import { type Prng, unreachable } from "../../base/index.ts";
 import { partitionEvent } from "../simulator/index.ts";
 import type { Separates, VirtualNetwork } from "./network.ts";
@@ -21,9 +21,9 @@ export interface DrawnFault extends RunFault {
 
 export const FAULT_KINDS: readonly FaultKind[] = ["pause", "crash", "isolate", "clock"];
 
-/** `chaos` draws up to one fault per this time. */
+/** `chaos` generates at most one fault per interval of this length, on average. */
 const MS_PER_FAULT = 4000;
-/** Durations reach from below a heartbeat to beyond a usual TTL. */
+/** Fault durations range from less than a heartbeat interval to more than a typical TTL. */
 const DURATION_MS = { from: 100, to: 30_000 };
 const APP_SHARE = 0.6;
 
@@ -40,8 +40,8 @@ interface ChaosOptions {
 }
 
 /**
- * Faults that end before `ms` have passed. A seed uses only some of the kinds: a bug that needs two pauses is rare
- * among all kinds.
+ * Generates random faults that end within `ms`. Each seed uses a random subset of the fault kinds, because a bug that
+ * needs two pauses would rarely be triggered if all kinds were always mixed.
  */
 export function drawFaults(
   random: Prng,
@@ -61,7 +61,7 @@ export function drawFaults(
   });
 }
 
-/** Whole milliseconds, uniform on a logarithmic scale. */
+/** Returns a log-uniform random duration in whole milliseconds. */
 export function drawDuration(random: Prng, { from, to }: { readonly from: number; readonly to: number }): number {
   return Math.round(from * (to / from) ** random.float());
 }
@@ -130,7 +130,7 @@ export class ProcessFaults {
     }
   }
 
-  /** A machine without power doesn't answer: its connections are reset only when it is back. */
+  /** Crashes a process. After a power loss, the machine is silent, and its connections are reset only on restart. */
   #crash(target: VirtualProcess): () => void {
     const { timeline } = this.#network;
     const isPowerLost = target.damage?.(timeline.random(`crash/${target.name}/${timeline.queue.now}`)) === true;
@@ -142,7 +142,7 @@ export class ProcessFaults {
     };
   }
 
-  /** Cuts links until the result is called, and shows that in the trace. */
+  /** Cuts network links and records that in the trace. Returns a function that restores them. */
   cut(separates: Separates): () => void {
     const heal = this.#network.cut(separates);
     this.#traceCuts();
@@ -164,7 +164,7 @@ export class ProcessFaults {
     });
   }
 
-  /** Sets a wall clock ahead for good, or back if `jumpMs` is negative. */
+  /** Permanently moves a process's wall clock forward, or backward if `jumpMs` is negative. */
   shiftClock(target: VirtualProcess, jumpMs: number): void {
     target.wallOffsetMs += jumpMs;
     this.#network.timeline.emit((at) => ({ type: "clock", at, replica: target.name, jumpMs }));

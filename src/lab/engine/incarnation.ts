@@ -1,13 +1,12 @@
-// An incarnation: one life of a simulated process, from its start to its crash.
+// An incarnation is one lifetime of a simulated process, from its start to its crash.
 //
 // All incarnations share Node's thread. Code belongs to the incarnation whose event started it, and AsyncLocalStorage
-// carries that through promises. An incarnation only ever continues because of one of its events: a timer, or an
-// arrival from the network. So a pause defers these events, and a crash drops them. The promises of a crashed
-// incarnation stay pending forever, and no `finally` runs, as after `kill -9`.
+// propagates that context through promises. An incarnation runs only in response to its own events: timers and incoming
+// packets. A pause therefore defers these events, and a crash drops them. The promises of a crashed incarnation stay
+// pending forever, and no `finally` block runs, as after `kill -9`.
 //
-// Code outside the simulated network can still resume an incarnation, by resolving a promise that both share. Such an
-// incarnation is contained: its timers and messages wait for the end of its pause, or are dropped with its errors if it
-// has crashed.
+// Other code can still wake an incarnation by resolving a shared promise. The effects are then contained: a paused
+// incarnation's timers and messages are deferred, and a crashed incarnation's timers, messages and errors are dropped.
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Clock, Prng, Timer } from "../../base/index.ts";
 import type { RunTimeline } from "./timeline.ts";
@@ -15,22 +14,22 @@ import type { RunTimeline } from "./timeline.ts";
 /** "test" runs the body of a simulation. */
 export type ProcessKind = "app" | "service" | "member" | "test";
 
-/** The part of a process that outlasts its lives. */
+/** The properties of a process that survive restarts. */
 export interface ProcessTraits {
   readonly name: string;
   readonly kind: ProcessKind;
-  /** The error of the wall clock. */
+  /** The skew of the wall clock. */
   readonly wallOffsetMs: number;
 }
 
 /** The wall clock at the start of every run. */
 export const EPOCH_MS = Date.UTC(2030, 0, 1);
-/** A turn of the event loop takes time, so that code which polls once per turn lets other events happen. */
+/** The duration of an event loop iteration. It is nonzero so that polling loops cannot starve other events. */
 export const TURN_MS = 0.05;
 
 const running = new AsyncLocalStorage<Incarnation>();
 
-/** The incarnation of the calling code. Undefined: it isn't simulated. */
+/** Returns the incarnation of the calling code, or undefined outside a simulation. */
 export function currentIncarnation(): Incarnation | undefined {
   return running.getStore();
 }
@@ -45,18 +44,18 @@ export class Incarnation implements Clock {
   readonly kind: ProcessKind;
   /** The source of `Math.random` and of random bytes. */
   readonly random: Prng;
-  /** Set before a kill if the machine ends with the process, so that no kernel closes its connections. */
+  /** Set this before `kill` to simulate the loss of the whole machine, which leaves its connections half open. */
   hasVanished = false;
-  /** Sees an error before it fails the run. If it kills the incarnation, the run goes on. */
+  /** Called before an error fails the run. If the callback kills the incarnation, the run continues. */
   supervise: ((error: unknown) => void) | undefined;
   readonly #machine: ProcessTraits;
   readonly #timeline: RunTimeline;
   readonly #cleanups = new Set<() => void>();
   /** Events that came due during a pause, oldest first. */
   readonly #deferred: (() => void)[] = [];
-  /** Packets that it tried to send during a pause. */
+  /** Packets whose sending is deferred until the pause ends. */
   readonly #unsent: (() => void)[] = [];
-  /** The context in which it is the current incarnation. Entering one is cheaper than making one. */
+  /** The async context of this incarnation. It is cached because entering a context is cheaper than creating one. */
   #scope: AsyncResource | undefined;
   #pauses = 0;
   #resumedMs: number;
@@ -79,7 +78,7 @@ export class Incarnation implements Clock {
     return this.#pauses > 0;
   }
 
-  /** When it started, or its last pause ended. Infinity: it is paused. */
+  /** The time at which the incarnation started or last resumed, or Infinity while it is paused. */
   get runningSinceMs(): number {
     return this.isPaused ? Number.POSITIVE_INFINITY : this.#resumedMs;
   }
@@ -145,7 +144,7 @@ export class Incarnation implements Clock {
     if (!this.#isDead) this.#timeline.fail(error, this.kind === "test" ? undefined : this.name);
   }
 
-  /** Suspends the incarnation until the result is called. Pauses may overlap. */
+  /** Suspends the incarnation, and returns a function that resumes it. Pauses may overlap. */
   pause(): () => void {
     const replica = this.name;
     if (this.#pauses++ === 0 && !this.#isDead) this.#timeline.emit((at) => ({ type: "pause", at, replica }));
@@ -159,8 +158,8 @@ export class Incarnation implements Clock {
   }
 
   /**
-   * Registers work of the kernel at the incarnation's death, such as closing a socket. Returns the function that
-   * withdraws it.
+   * Registers cleanup that the kernel would perform when the process dies, such as closing a socket. Returns a function
+   * that unregisters the cleanup.
    */
   atDeath(cleanup: () => void): () => void {
     this.#cleanups.add(cleanup);
@@ -183,7 +182,7 @@ export class Incarnation implements Clock {
     this.contain(next);
   }
 
-  /** Runs code as part of this incarnation, even of a dead one. Events take `deliver` instead. */
+  /** Runs code in this incarnation's context, even if it is paused or dead. Use `deliver` for events. */
   contain(act: () => void): void {
     try {
       this.#scope ??= running.run(this, () => new AsyncResource("Incarnation"));

@@ -1,5 +1,5 @@
-// The network between simulated processes. As with TCP, a connection delivers in order, and late rather than never: a
-// cut holds its packets.
+// The network between simulated processes. As with TCP, a connection delivers packets reliably and in order, so cutting
+// a link delays its packets instead of dropping them.
 import type { Prng } from "../../base/index.ts";
 import type { SendEvent } from "../trace/index.ts";
 import type { Incarnation } from "./incarnation.ts";
@@ -25,14 +25,14 @@ interface Link {
   readonly from: string;
   readonly to: string;
   readonly random: Prng;
-  /** The faults of its connections that still last, and the end of the last fault or cut. */
+  /** The number of active connection faults on this link, and the time at which the last fault or cut ended. */
   disturbances: number;
   disturbedUntilMs: number;
 }
 
 export class VirtualNetwork {
   readonly timeline: RunTimeline;
-  /** Each with the time when it began. */
+  /** The active cuts, with their start times. */
   readonly #cuts = new Map<Separates, number>();
   readonly #links = new Map<string, Link>();
   readonly #blocked = new Set<() => void>();
@@ -47,7 +47,7 @@ export class VirtualNetwork {
     return new Pipe(this, this.#link(from, to));
   }
 
-  /** Cuts links until the result is called. Cuts may overlap. */
+  /** Cuts links, and returns a function that restores them. Cuts may overlap. */
   cut(separates: Separates): () => void {
     const { queue } = this.timeline;
     this.#cuts.set(separates, queue.now);
@@ -60,14 +60,14 @@ export class VirtualNetwork {
     };
   }
 
-  /** For how long a link has been cut; undefined: it works. */
+  /** Returns how long a link has been cut, or undefined if it is not cut. */
   cutForMs(from: string, to: string): number | undefined {
     if (this.#cuts.size === 0) return undefined;
     for (const [separates, sinceMs] of this.#cuts) if (separates(from, to)) return this.timeline.queue.now - sinceMs;
     return undefined;
   }
 
-  /** Records for `calmSinceMs` that a connection has a fault, until the result is called. */
+  /** Records the start of a connection fault for `calmSinceMs`. Returns a function that records its end. */
   noteDisturbance(from: string, to: string): () => void {
     const link = this.#link(from, to);
     link.disturbances++;
@@ -77,7 +77,7 @@ export class VirtualNetwork {
     };
   }
 
-  /** When the last fault between two processes ended, in either direction. Infinity: one still lasts. */
+  /** Returns when the last fault between two processes ended, in either direction, or Infinity if one is active. */
   calmSinceMs(one: string, other: string): number {
     const ends = [this.#link(one, other), this.#link(other, one)].map((link) => {
       const isDisturbed = link.disturbances > 0 || this.cutForMs(link.from, link.to) !== undefined;
@@ -111,7 +111,7 @@ export class Pipe {
   readonly #network: VirtualNetwork;
   readonly #from: string;
   readonly #to: string;
-  /** Packets that met a cut, and those behind them. */
+  /** Packets that are blocked by a cut, or queued behind a blocked packet. */
   readonly #held: (() => void)[] = [];
   #lastDueMs = 0;
   #isSevered = false;
@@ -123,12 +123,15 @@ export class Pipe {
     this.#to = to;
   }
 
-  /** Sends a packet of a process. A paused one sends it when it resumes, a dead one never. */
+  /** Sends a packet from a process. The packet is deferred if the process is paused, and dropped if it is dead. */
   sendFrom(sender: Incarnation, arrive: () => void, labels?: Labels): void {
     sender.transmit(() => this.send(arrive, labels));
   }
 
-  /** Sends a packet of the kernel. `arrive` runs outside any incarnation. Only its labels appear in the trace. */
+  /**
+   * Sends a packet regardless of the process's state, as the kernel would. `arrive` runs outside any incarnation. A
+   * packet without labels does not appear in the trace.
+   */
   send(arrive: () => void, labels?: Labels): void {
     const { queue, journal } = this.#network.timeline;
     const packet = labels !== undefined && journal.isTraced ? this.#traced(arrive, labels()) : arrive;
@@ -146,12 +149,12 @@ export class Pipe {
     return this.#lastDueMs - this.#network.timeline.queue.now;
   }
 
-  /** No further packet arrives within `ms`. */
+  /** Delays subsequent packets until at least `ms` from now. */
   delay(ms: number): void {
     this.#lastDueMs = Math.max(this.#lastDueMs, this.#network.timeline.queue.now + ms);
   }
 
-  /** All further packets are lost. */
+  /** Drops all subsequent packets. */
   sever(): void {
     this.#isSevered = true;
   }

@@ -1,5 +1,5 @@
-// A simulated process over all its lives. Like a supervisor, it starts a new incarnation whenever no reason to be down
-// is left.
+// A simulated process across restarts. Like a supervisor, it starts a new incarnation as soon as no fault keeps the
+// process down.
 import type { Prng } from "../../base/index.ts";
 import { Incarnation, type ProcessKind, type ProcessTraits } from "./incarnation.ts";
 import type { RunTimeline } from "./timeline.ts";
@@ -7,7 +7,7 @@ import type { RunTimeline } from "./timeline.ts";
 export interface ProcessDefinition {
   readonly name: string;
   readonly kind: ProcessKind;
-  /** The first event of each life. */
+  /** Called each time the process starts. */
   readonly boot?: (incarnation: Incarnation) => void;
   /** Applies a crash to the machine's disk, and returns whether the machine has lost its power. */
   readonly damage?: (random: Prng) => boolean;
@@ -24,10 +24,10 @@ export class VirtualProcess implements ProcessTraits {
   readonly #boot: ProcessDefinition["boot"];
   #incarnation: Incarnation;
   #lives = 0;
-  /** The number of reasons to be down. */
+  /** The number of `holdDown` calls that have not been released. */
   #holds = 0;
 
-  /** Boots in a later event. */
+  /** The process starts asynchronously. */
   constructor(timeline: RunTimeline, { name, kind, boot, damage }: ProcessDefinition) {
     this.name = name;
     this.kind = kind;
@@ -37,12 +37,12 @@ export class VirtualProcess implements ProcessTraits {
     this.#incarnation = this.#start();
   }
 
-  /** The latest life, which may have ended. */
+  /** The latest incarnation, which may be dead. */
   get incarnation(): Incarnation {
     return this.#incarnation;
   }
 
-  /** Kills the process, and keeps it down until the result is called. */
+  /** Kills the process, and keeps it down until the returned function is called. */
   holdDown(detail: string): () => void {
     const replica = this.name;
     if (this.#holds++ === 0) {

@@ -8,12 +8,12 @@ import type { PacketLabel, Pipe, VirtualNetwork } from "./network.ts";
 export interface Wire {
   readonly forth: Pipe;
   readonly back: Pipe;
-  /** Breaks the caller's end. Undefined: the connection is reliable, and must lose nothing. */
+  /** Resets the caller's end of the connection. Undefined for a reliable connection, which must not lose data. */
   readonly reset: (() => void) | undefined;
 }
 
 export interface RemoteOptions {
-  /** Each call of an app has a connection of its own, which may break or time out. */
+  /** If true, each call from an app uses its own connection, which may break or time out. */
   readonly isUnreliable?: boolean | undefined;
   readonly sending?: ((wire: Wire) => void) | undefined;
 }
@@ -24,7 +24,7 @@ interface RemoteCall<Result> {
   readonly request: unknown;
   /** Runs on the server. */
   readonly execute: () => Promise<Result>;
-  /** Ends the caller's wait. The server may execute the call all the same. */
+  /** Aborts the caller's wait. The server may still execute the call. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -44,7 +44,7 @@ const TIMEOUT_MS = 10_000;
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity, compact: true };
 const SUMMARY_LENGTH_MAX = 120;
 
-/** The calls to one incarnation. */
+/** Makes calls to one server process. */
 export class RemoteCalls {
   readonly #network: VirtualNetwork;
   readonly #server: Incarnation;
@@ -57,7 +57,7 @@ export class RemoteCalls {
     this.#options = options;
   }
 
-  /** Settles as `execute` does, or rejects with ConnectionError or the signal's reason. */
+  /** Passes on the result or error of `execute`, or rejects with ConnectionError or the signal's reason. */
   async call<Result>(caller: Incarnation, { name, request, execute, signal }: RemoteCall<Result>): Promise<Result> {
     signal?.throwIfAborted();
     const server = this.#server;

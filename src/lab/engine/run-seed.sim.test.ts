@@ -1,4 +1,4 @@
-// The engine: the effects of faults on apps, services and members, the replaced globals, and the end of a run.
+// Tests the simulation engine: faults of apps, services and members, the replaced globals, and cleanup after a run.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import nodeCrypto, { randomBytes, randomInt } from "node:crypto";

@@ -1,4 +1,4 @@
-// One run as its body sees it: the cluster, the apps and services beside it, and their faults.
+// The interface of one simulation run for its test body: the cluster, the apps, the services, and fault injection.
 import type { Duplex } from "node:stream";
 import type { Prng } from "../../base/index.ts";
 import { Client, type ConnectionOptions } from "../../client/index.ts";
@@ -42,7 +42,7 @@ export class SeedRun {
     return this.cluster.leader;
   }
 
-  /** In the order of their creation. */
+  /** All processes, in creation order. */
   get processes(): readonly VirtualProcess[] {
     return [...this.#processes.values()];
   }
@@ -52,7 +52,7 @@ export class SeedRun {
     return this.#timeline.queue.now;
   }
 
-  /** A new generator of the seed. Equal names give equal sequences. */
+  /** Returns a new random generator derived from the seed. The same stream name gives the same sequence. */
   random(stream: string): Prng {
     return this.#timeline.random(`body/${stream}`);
   }
@@ -90,8 +90,8 @@ export class SeedRun {
   }
 
   /**
-   * A client of the calling incarnation. By default it knows all members, in an order that the seed chooses. `opened`
-   * receives each of its sockets.
+   * Creates a client for the calling process. By default, its endpoints are all members in a random order. `opened` is
+   * called with each socket that the client opens.
    */
   client(options: Partial<ConnectionOptions> = {}, opened?: (socket: Duplex) => void): Client {
     const incarnation = this.#caller("client");
@@ -132,7 +132,7 @@ export class SeedRun {
     return ended;
   }
 
-  /** Plans a fault that shrinking may leave out. */
+  /** Schedules a fault that shrinking may omit. */
   schedule(fault: RunFault, inMs: number): void {
     this.faults.schedule(fault, inMs);
   }

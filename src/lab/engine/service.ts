@@ -1,4 +1,4 @@
-// A service: an object of the test, such as a fake of another database, that apps call over the simulated network.
+// Exposes a test object, such as a fake of another database, as a service that apps call over the simulated network.
 import { types } from "node:util";
 import { failOnAssertion } from "./assertions.ts";
 import { currentIncarnation, type Incarnation } from "./incarnation.ts";
@@ -43,7 +43,7 @@ export function serveObject<Fake extends object>(
   return remote as Remote<Fake>;
 }
 
-/** Separates a signal that is the last argument, or the field `signal` of it. */
+/** Extracts an AbortSignal that is passed as the last argument, or as that argument's `signal` field. */
 function withoutSignal(args: unknown[]): { args: unknown[]; signal: AbortSignal | undefined } {
   const last = args.at(-1);
   if (last instanceof AbortSignal) return { args: args.slice(0, -1), signal: last };
@@ -52,7 +52,7 @@ function withoutSignal(args: unknown[]): { args: unknown[]; signal: AbortSignal 
   return { args: args.with(-1, rest), signal };
 }
 
-/** A value that can't be copied fails the run: the retry loop of an app would take a mere rejection for an outage. */
+/** Clones a value. An uncloneable value fails the run, because an app would mistake the error for an outage. */
 function copyFor<Value>(sender: Incarnation, value: Value, subject: string): Value {
   try {
     const copy = structuredClone(value);

@@ -1,9 +1,9 @@
-// Shrinking, on runs that are functions of their faults.
+// Tests fault shrinking with fake runs whose outcome depends only on the set of faults.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isSameFailure, shrinkFaults } from "./shrink.ts";
 
-/** The numbers of the faults that remain of six. `messageFor` gives a run's error. */
+/** Shrinks a run with six faults, and returns the remaining fault numbers. `messageFor` gives each run's error. */
 async function shrunk(messageFor: (numbers: readonly number[]) => string | undefined): Promise<number[]> {
   const run = async (skipped: ReadonlySet<number>) => {
     const numbers = [0, 1, 2, 3, 4, 5].filter((number) => !skipped.has(number));

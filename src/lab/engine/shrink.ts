@@ -8,12 +8,12 @@ interface Outcome {
   readonly faultsScheduled: number;
 }
 
-/** A long test may have thousands of faults. */
+/** Limits the number of reruns, because a long test may have thousands of faults. */
 const RUNS_MAX = 60;
 
 /**
- * Returns a run with the same failure and fewer faults. As in delta debugging, it keeps or leaves out halves, then
- * quarters, and at last single faults. Unless it stops after RUNS_MAX runs, the result needs each of its faults.
+ * Returns a run with the same failure and fewer faults. As in delta debugging, it tries keeping or omitting halves,
+ * then quarters, and finally single faults. Unless RUNS_MAX is reached, every remaining fault is necessary.
  */
 export async function shrinkFaults<Result extends Outcome>(
   failed: Result,
@@ -49,9 +49,8 @@ function* subsetsOf(numbers: readonly number[]): Generator<number[]> {
 }
 
 /**
- * Whether both runs passed, or failed with the same error: equal in class, in the place that threw it, and in the first
- * line of its message. Words with digits may differ: with fewer faults, invoice 7 may be issued twice instead of
- * invoice 4.
+ * Returns whether both runs passed, or failed with the same error class, source location and first message line. Words
+ * with digits may differ: with fewer faults, invoice 7 may be issued twice instead of invoice 4.
  */
 export function isSameFailure(one: Pick<Outcome, "failure">, other: Pick<Outcome, "failure">): boolean {
   const signatureOf = ({ failure }: Pick<Outcome, "failure">): string | undefined => {
@@ -64,7 +63,7 @@ export function isSameFailure(one: Pick<Outcome, "failure">, other: Pick<Outcome
   return signatureOf(one) === signatureOf(other);
 }
 
-/** "Name: message". It doesn't use `instanceof`, which fails for Node's errors under Jest. */
+/** Formats an error as "Name: message". Avoids `instanceof`, which fails for Node's errors under Jest. */
 export function errorText(error: unknown): string {
   const { name, message } = Object(error);
   return typeof name === "string" && typeof message === "string" ? `${name}: ${message}` : inspect(error);

@@ -1,5 +1,5 @@
-// One end of a byte stream over the simulated network. It closes and resets as a TCP socket does, and like one it
-// doesn't keep the boundaries of writes.
+// One end of a byte stream over the simulated network. Like a TCP socket, it can be closed or reset, and does not
+// preserve write boundaries.
 import { Duplex } from "node:stream";
 import type { Incarnation } from "./incarnation.ts";
 import type { PacketLabel, Pipe } from "./network.ts";
@@ -7,11 +7,11 @@ import type { PacketLabel, Pipe } from "./network.ts";
 interface SocketOptions {
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** Leads to the other end. */
+  /** The pipe to the remote end. */
   readonly outbound: Pipe;
   /** Called with each write, before it is sent. */
   readonly writing: (bytes: Buffer) => void;
-  /** Called with each write of a run that is traced. */
+  /** Returns the trace labels for a write. Called only if the run is traced. */
   readonly labels: (bytes: Buffer) => readonly PacketLabel[];
 }
 
@@ -20,7 +20,7 @@ const SPLIT_CHANCE = 0.04;
 /** The chance that a packet is read only together with the next one, if that follows closely. */
 const MERGE_CHANCE = 0.25;
 const MERGE_MS_MAX = 5;
-/** Fewer than the shortest frame has. */
+/** The number of bytes that a slowed write sends one at a time. It is less than the size of the shortest frame. */
 const TRICKLED_BYTES = 16;
 
 export class VirtualSocket extends Duplex {
@@ -29,9 +29,9 @@ export class VirtualSocket extends Duplex {
   readonly remotePort: number;
   readonly outbound: Pipe;
   bytesWritten = 0;
-  /** When the process last read bytes from it; -Infinity: never. */
+  /** The time of the last read, or -Infinity before the first read. */
   lastReadMs = Number.NEGATIVE_INFINITY;
-  /** The other end, once it has accepted. */
+  /** The remote socket, once the connection has been accepted. */
   peer: VirtualSocket | undefined;
   readonly #options: SocketOptions;
   readonly #forgetDeath: () => void;
@@ -72,14 +72,14 @@ export class VirtualSocket extends Duplex {
     this.incarnation.deliver(() => this.destroy(Object.assign(new Error(message), { code, syscall })));
   }
 
-  /** Flips a bit in the last byte of the next write, which TCP's checksum doesn't notice. */
+  /** Flips a bit in the last byte of the next write, simulating corruption that the TCP checksum misses. */
   damageNextWrite(): void {
     this.#damagesNextWrite = true;
   }
 
   /**
-   * The next write arrives byte by byte until `ms` from now, like a large one on a slow link. Later ones queue behind
-   * it.
+   * Spreads the delivery of the next write over the next `ms`, like a large write on a slow link. Later writes queue
+   * behind it.
    */
   trickleNextWrite(ms: number): void {
     this.#tricklesUntilMs = this.incarnation.now() + ms;
@@ -111,7 +111,7 @@ export class VirtualSocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#release();
     this.#sendEnd();
-    this.incarnation.transmit(this.#forgetDeath); // until the end has left, a crash must close the connection
+    this.incarnation.transmit(this.#forgetDeath); // until the FIN is sent, a crash must close the connection
     done(error);
   }
 
@@ -137,7 +137,7 @@ export class VirtualSocket extends Duplex {
     this.#sendPacket(rest, () => this.#options.labels(bytes));
   }
 
-  /** Returns the bytes that it hasn't sent. */
+  /** Sends the first bytes slowly if `trickleNextWrite` was called. Returns the remaining bytes. */
   #trickle(bytes: Buffer): Buffer {
     const ms = this.#tricklesUntilMs - this.incarnation.now();
     if (ms <= 0 || bytes.length <= TRICKLED_BYTES) return bytes;

@@ -6,7 +6,7 @@ import { drive } from "./run-seed.ts";
 import { VirtualTcp } from "./tcp.ts";
 import { RunTimeline } from "./timeline.ts";
 
-/** A client that connects to a server's port 1, or to another one. */
+/** Starts a server that listens on port 1, and connects a client to `port`. */
 function connect(port = 1) {
   const timeline = new RunTimeline("1", undefined);
   const tcp = new VirtualTcp(new VirtualNetwork(timeline));

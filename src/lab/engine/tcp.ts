@@ -1,4 +1,4 @@
-// The ports of all simulated processes, and the opening of connections to them.
+// Simulated TCP: listening on ports and connecting to them.
 import type { Incarnation } from "./incarnation.ts";
 import type { PacketLabel, VirtualNetwork } from "./network.ts";
 import { VirtualSocket } from "./socket.ts";
@@ -17,7 +17,7 @@ interface ConnectOptions {
   readonly labels: (sender: Side, bytes: Buffer) => readonly PacketLabel[];
   /** Observes each write before it is sent. */
   readonly writing?: (sender: Side, bytes: Buffer) => void;
-  /** Called in the client when the connection is established. A client may write before. */
+  /** Called in the client when the connection is established. The client may write before that. */
   readonly ready?: () => void;
   /** The time until the first packet leaves. */
   readonly delayMs?: number;
@@ -37,7 +37,7 @@ export class VirtualTcp {
     this.network = network;
   }
 
-  /** Opens a port until the result is called, or the process dies. Throws if it is open already. */
+  /** Listens until the returned function is called or the process dies. Throws if the port is in use. */
   listen(incarnation: Incarnation, port: number, accept: OpenPort["accept"]): () => void {
     if (incarnation.isDead) return () => undefined;
     const address = `${incarnation.name}:${port}`;

@@ -6,7 +6,7 @@ import type { TraceEvent } from "../trace/index.ts";
 
 export interface RunFailure {
   readonly error: unknown;
-  /** The app, service or member that threw it. Undefined: the body or the run itself did. */
+  /** The app, service or member that threw the error. Undefined if the test body or the engine threw it. */
   readonly thrower: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export class RunTimeline {
     this.#failure ??= { error, thrower };
   }
 
-  /** Each purpose has its own stream, so that leaving out a fault changes as few other draws as possible. */
+  /** Returns a named random stream. With one stream per purpose, omitting a fault changes few other random choices. */
   random(stream: string): Prng {
     return new Prng(`${this.seed}/${stream}`);
   }
@@ -43,7 +43,7 @@ export class RunTimeline {
     this.journal.note(0, hash, hash, content.length);
   }
 
-  /** Adds an event to the trace. `make` is called only if one is recorded. */
+  /** Adds an event to the trace. `make` is called only if tracing is enabled. */
   emit(make: (at: number) => TraceEvent): void {
     if (this.journal.isTraced) this.journal.emitAll([make(this.journal.at)]);
   }

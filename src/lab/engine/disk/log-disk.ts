@@ -1,9 +1,9 @@
-// A member's ports to its log and its store, on the simulator's disk and engines.
+// Implements a member's WAL and store interfaces on top of the simulated disk and the in-memory storage engines.
 import type { Clock } from "../../../base/index.ts";
 import type { LogDisk, LogDiskEvents, MemberStorage } from "../../../db/member/index.ts";
 import type { MachineDisk, MemoryEngines } from "../../simulator/index.ts";
 
-/** The default, 16 MiB, would be allocated twice for each member of each run. */
+/** The WAL segment size. The default of 16 MiB would be allocated twice for each member of each run. */
 export const SEGMENT_BYTES = 64 * 1024;
 
 interface LogPace {
@@ -14,7 +14,10 @@ interface LogPace {
   readonly appendsNow: () => boolean;
 }
 
-/** Memory engines have no file, so `storeBytes`, the size of the store's rows, counts as their size. */
+/**
+ * Adds size reporting and a no-op defragmentation to in-memory engines. They have no file, so `storeBytes`, the size of
+ * the store's rows, is reported as their size.
+ */
 export function withMaintenance(engines: MemoryEngines, storeBytes: () => number): MemberStorage["engines"] {
   return {
     list: () => engines.list(),
@@ -25,7 +28,7 @@ export function withMaintenance(engines: MemoryEngines, storeBytes: () => number
   };
 }
 
-/** Work is done up to its first sync at once, and the rest when that sync ends. */
+/** Returns a LogDisk that performs each job up to its first sync immediately, and the rest when the sync completes. */
 export function steppedLogDisk(
   disk: MachineDisk,
   events: LogDiskEvents,

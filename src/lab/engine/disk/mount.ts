@@ -1,4 +1,4 @@
-// A machine's files as one process uses them: the small files of its start, its log and its store.
+// Gives one simulated process access to its machine's files: the small metadata files, the WAL and the store.
 import path from "node:path";
 import type { Prng } from "../../../base/index.ts";
 import type { FileSystem } from "../../../db/adapters/files/index.ts";
@@ -16,15 +16,15 @@ export interface DiskPace {
   /** The interval at which the commits of the store become durable. */
   readonly flushMs: number;
   readonly openingMsMax: number;
-  /** Default: a sound disk. */
+  /** Defaults to a healthy disk. */
   readonly condition?: Readonly<DiskCondition>;
 }
 
-/** The faults of a disk's speed. They may change at any time, also during a sync. */
+/** Injected disk latency. The values may change at any time, even during a sync. */
 export interface DiskCondition {
-  /** Added to each sync of the log; Infinity: it hangs. */
+  /** The delay added to each WAL sync. Infinity makes the sync hang. */
   logDelayMs: number;
-  /** No commit of the store becomes durable. */
+  /** While true, store commits do not become durable. */
   storeHangs: boolean;
 }
 
@@ -38,8 +38,8 @@ const DELAY_STEP_MS = 50;
 const HEADER_BYTES = 64;
 
 /**
- * `changed` follows each change, and may crash the machine. That is how a crash comes between two synchronous calls:
- * the call throws, and the errors of a dead process are dropped.
+ * Returns the process's file system. `changed` is called after each modification and may crash the machine, which
+ * simulates a crash between two synchronous calls: the call throws, and errors from a dead process are ignored.
  */
 export function mountFiles(
   disk: VirtualFiles,
@@ -71,7 +71,7 @@ export function mountFiles(
       await sleep(incarnation, incarnation.random.float() * MOVE_MS_MAX);
       perform("remove", () => disk.remove(directory));
     },
-    // The files have neither sizes nor times.
+    // Virtual files have no sizes or timestamps.
     sizeOf: () => Promise.resolve(0),
     freeBytes: () => (disk.isFull || disk.isTight ? 0 : Number.POSITIVE_INFINITY),
     modifiedMs: () => 0,
@@ -84,7 +84,10 @@ interface StorageOptions extends Pick<StorageAdapters, "scheduler"> {
   readonly storeBytes: () => number;
 }
 
-/** The log and the store are one file each, so that the start finds, misses and moves them like real ones. */
+/**
+ * Returns the process's storage adapters. The WAL and the store are one virtual file each, so that the startup code can
+ * check for them and move them like real files.
+ */
 export function mountStorage(
   disk: VirtualFiles,
   incarnation: Incarnation,
@@ -146,7 +149,7 @@ export function mountStorage(
   };
 }
 
-/** The adapters of a release with a bug: its first reading of a store throws, however sound that is. */
+/** Simulates a buggy release: the first read of a store throws, even if the store is intact. */
 export function withFaultyRelease(adapters: StorageAdapters): StorageAdapters {
   let hasThrown = false;
   const faulty = (engine: Engine): Engine =>
@@ -169,9 +172,7 @@ export function withFaultyRelease(adapters: StorageAdapters): StorageAdapters {
   };
 }
 
-/**
- * Flips a bit in the header of one of the log's segments. Elsewhere it might hit unused bytes, or an unsynced record.
- */
+/** Flips a bit in the header of a WAL segment. A flip elsewhere might hit unused bytes or an unsynced record. */
 export function flipBit(disk: VirtualFiles, logDirectory: string, random: Prng): void {
   const { files } = disk.openOpaque(path.join(logDirectory, "segments"), LogFile).segments;
   const name = files.list().findLast((each) => each.endsWith(".wal")) ?? "";

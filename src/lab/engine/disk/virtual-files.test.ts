@@ -6,7 +6,9 @@ import { Prng } from "../../../base/index.ts";
 import { NODE_FILES } from "../../../db/adapters/files/index.ts";
 import { type SmallFiles, VirtualFiles } from "./virtual-files.ts";
 
-/** Every content of /d that a crash leaves after `write`, which starts with /d/a synced as "old". */
+/**
+ * Returns the possible contents of /d/a after `write` and a crash. Initially, the file is synced and contains "old".
+ */
 function outcomes(write: (files: VirtualFiles) => void): string[] {
   const found = Array.from({ length: 300 }, (_, seed) => {
     const files = new VirtualFiles();

@@ -1,17 +1,17 @@
-// The file system of a simulated machine. A power loss keeps what was synced, and an arbitrary part of the rest.
+// The file system of a simulated machine. Synced data survives a power loss, and so does a random part of the rest.
 //
-// Changes of names reach the disk in their order, as with a journal, unless a sync of their directory takes them ahead.
-// The text of a file doesn't follow its name: renaming a file that wasn't synced may leave it torn.
+// As in a journaling file system, directory changes become durable in order, unless a sync of their directory persists
+// them earlier. File contents are persisted independently, so renaming an unsynced file may leave it torn.
 import path from "node:path";
 import type { Prng } from "../../../base/index.ts";
 import type { FileSystem } from "../../../db/adapters/files/index.ts";
 
-/** A file whose content has a crash model of its own: a log, or a store. */
+/** A file that implements its own crash model: a WAL or a store. */
 export interface OpaqueFile {
   crash(random: Prng, fate: { readonly isPowerLost: boolean }): void;
-  /** An independent file with everything written so far. */
+  /** Returns an independent copy that includes unsynced writes. */
   copy(): OpaqueFile;
-  /** It stands for no real file yet, so its directory doesn't list it. */
+  /** True while the corresponding real files would not exist yet. Directory listings then omit this file. */
   readonly isEmpty?: boolean;
 }
 
@@ -29,25 +29,25 @@ class Directory {
 
 type Inode = Directory | TextFile | OpaqueFile;
 
-/** Gives a name to an inode, or removes the name. */
+/** A change to a directory entry. An undefined inode removes the entry. */
 interface Link {
   readonly directory: Directory;
   readonly name: string;
   readonly inode: Inode | undefined;
 }
 
-/** The operations that take no time. mount.ts adds the others. */
+/** The synchronous file operations. mount.ts adds the others. */
 export type SmallFiles = Omit<FileSystem, "move" | "removeTree" | "sizeOf" | "freeBytes" | "modifiedMs">;
 
 export class VirtualFiles implements SmallFiles {
-  /** No file can be written. Names can still be changed. */
+  /** While true, writes fail with ENOSPC. Renames and removals still succeed. */
   isFull = false;
   /** Files can be written, but a second copy of the data wouldn't fit. */
   isTight = false;
   readonly #root = new Directory();
-  /** The directories whose number was asked for. */
+  /** The directories that have been assigned an inode number, which is their index here. */
   readonly #numbered: Directory[] = [];
-  /** The changes of names that aren't durable, the oldest first. Each is atomic. */
+  /** The directory changes that are not yet durable, oldest first. Each group of links is atomic. */
   #journal: (readonly Link[])[] = [];
 
   exists(file: string): boolean {
@@ -69,7 +69,7 @@ export class VirtualFiles implements SmallFiles {
     return this.#require(file, TextFile).text;
   }
 
-  /** Throws the system's error if the disk is full. */
+  /** Throws ENOSPC if the disk is full. */
   requireRoom(file: string): void {
     if (this.isFull) throw systemError("ENOSPC", file);
   }
@@ -110,8 +110,8 @@ export class VirtualFiles implements SmallFiles {
   }
 
   /**
-   * Takes a directory's files away as if they were on a disk of their own, and leaves the mount point, which is empty
-   * at first. Returns a function that mounts them again.
+   * Unmounts a directory as if it were a separate volume, exposing an initially empty mount point. Returns a function
+   * that mounts the volume again.
    */
   unmount(directory: string): () => void {
     const volume = this.#require(directory, Directory);
@@ -131,7 +131,7 @@ export class VirtualFiles implements SmallFiles {
     return copy;
   }
 
-  /** The machine's process dies. Returns whether the machine has lost its power, too. */
+  /** Simulates either a process crash or a power loss, at random. Returns true for a power loss. */
   crash(random: Prng): boolean {
     const isPowerLost = random.chance(0.5);
     if (isPowerLost) {
@@ -158,7 +158,7 @@ export class VirtualFiles implements SmallFiles {
     this.#journal.push(links);
   }
 
-  /** A rename between two directories takes the earlier changes of both with it. */
+  /** Persists a directory's changes. A rename between directories also persists the earlier changes of both. */
   #syncNames(synced: Directory): void {
     const directories = new Set([synced]);
     const due: (readonly Link[])[] = [];

@@ -1,4 +1,4 @@
-// The clocks that a program can read, in virtual time. Only `Date` is affected by clock faults.
+// Makes Date, performance.now, process.hrtime and process.uptime use virtual time. Clock faults affect only Date.
 import { currentIncarnation, EPOCH_MS, type Incarnation } from "../incarnation.ts";
 import type { Patches } from "./patches.ts";
 

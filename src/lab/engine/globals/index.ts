@@ -1,6 +1,6 @@
-// The replacement of time and randomness for simulated code. Outside an incarnation each replacement calls the
-// original, so the timeouts of the test runner stay real. Libraries of fake timers have one clock per process, and
-// couldn't pause a single app.
+// Replaces the global sources of time and randomness for simulated code. Outside a simulated process, each replacement
+// calls the original, so the test runner's timeouts still use real time. Fake timer libraries are unsuitable because
+// they have a single clock, and so cannot pause one app.
 import { syncBuiltinESMExports } from "node:module";
 import { performance } from "node:perf_hooks";
 import * as importedTimers from "node:timers";

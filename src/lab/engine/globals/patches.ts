@@ -1,4 +1,4 @@
-// Replaced properties of shared objects, with the means to restore them.
+// Temporarily replaces properties of global objects, and restores them on disposal.
 import { currentIncarnation, type Incarnation } from "../incarnation.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the parameters are those of whichever function is replaced
@@ -23,7 +23,7 @@ export class Patches implements Disposable {
   }
 
   /**
-   * Replaces a method with the result of `wrap`, which keeps the original's properties, such as
+   * Replaces a method with the result of `wrap`. The replacement inherits the original function's properties, such as
    * `process.hrtime.bigint`.
    */
   wrap<Owner extends object>(owner: Owner, name: keyof Owner, wrap: (original: AnyFunction) => AnyFunction): void {
@@ -32,8 +32,8 @@ export class Patches implements Disposable {
   }
 
   /**
-   * Replaces a method for callers in an incarnation. Members keep the original, so that a use of it shows as a run that
-   * doesn't repeat.
+   * Replaces a method for callers inside a simulated process. Cluster members still get the original: they must not use
+   * these globals, and an accidental use then shows up as a nondeterministic run.
    */
   inIncarnations<Owner extends object>(owner: Owner, name: keyof Owner, simulated: Simulated): void {
     this.wrap(owner, name, (original) => (...args) => {

@@ -1,4 +1,4 @@
-// The random functions of JavaScript and Node, drawn from the seed.
+// Replaces Math.random and the random functions of the crypto APIs with seeded versions.
 import type { Incarnation } from "../incarnation.ts";
 import type { Patches } from "./patches.ts";
 
@@ -12,7 +12,7 @@ export function replaceRandomness(patches: Patches): void {
     patches.inIncarnations(owner, "randomUUID", uuid);
   }
   patches.inIncarnations(nodeCrypto, "randomUUID", uuid);
-  // Early releases of Node 24 lack it.
+  // Early releases of Node 24 lack randomUUIDv7.
   if (nodeCrypto.randomUUIDv7 !== undefined) patches.inIncarnations(nodeCrypto, "randomUUIDv7", timedUuid);
   patches.inIncarnations(
     nodeCrypto,
@@ -24,7 +24,7 @@ export function replaceRandomness(patches: Patches): void {
   patches.inIncarnations(nodeCrypto, "randomFillSync", fill);
 }
 
-/** Adds Node's optional last parameter: a callback that receives the result in a later turn. */
+/** Adds Node's optional last parameter: a callback that receives the result asynchronously. */
 function withCallback<Args extends unknown[]>(draw: (incarnation: Incarnation, ...args: Args) => unknown) {
   return (incarnation: Incarnation, ...args: unknown[]): unknown => {
     const callback = args.at(-1);
@@ -51,13 +51,13 @@ function fill(incarnation: Incarnation, target: Fillable, offset = 0, size?: num
   return target;
 }
 
-/** Version 4, variant 1. */
+/** Returns a version 4 UUID. */
 function uuid(incarnation: Incarnation): string {
   const digits = incarnation.fillRandom(Buffer.alloc(16)).toString("hex");
   return digits.replace(/(.{8})(.{4}).(.{3}).(.{3})(.{12})/, `$1-$2-4$3-${incarnation.random.pick([..."89ab"])}$4-$5`);
 }
 
-/** Version 7: the first 48 bits are the time. */
+/** Returns a version 7 UUID, whose first 48 bits are a timestamp. */
 function timedUuid(incarnation: Incarnation): string {
   const time = incarnation.wallMs().toString(16).padStart(12, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${uuid(incarnation).slice(15)}`;

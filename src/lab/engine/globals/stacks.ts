@@ -1,4 +1,4 @@
-// The suppression of stack traces. Errors are common under faults, and capturing their stacks is costly.
+// Disables stack traces. Errors are common under faults, and capturing their stacks is expensive.
 
 /** Errors have no stack until the result is disposed. To report an exception, run its seed again without this. */
 export function withoutStacks(): Disposable {

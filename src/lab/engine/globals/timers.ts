@@ -13,7 +13,7 @@ type Cancellable = { readonly signal?: AbortSignal | undefined } | undefined;
 /** Node replaces a longer delay by 1 ms. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** The timers of each incarnation that were converted to numbers, by that number minus 1. */
+/** Each process's timers that have been given a numeric ID. A timer's ID is its index plus 1. */
 const numbered = new WeakMap<Incarnation, VirtualTimeout[]>();
 
 export function replaceTimers(patches: Patches): void {
@@ -65,7 +65,7 @@ export function replaceTimers(patches: Patches): void {
     );
     return controller.signal;
   });
-  // Node keeps a combined signal for as long as it has a listener, and with it the whole run.
+  // Node retains a combined signal while it has a listener, which would keep the whole run in memory.
   patches.inIncarnations(AbortSignal, "any", (incarnation, signals: Iterable<AbortSignal>) => {
     const linked = new LinkedAbort([...signals]);
     if (!linked.signal.aborted)
@@ -88,7 +88,7 @@ function virtualOf(timer: unknown): VirtualTimeout | undefined {
   return incarnation && numbered.get(incarnation)?.[Number(timer) - 1];
 }
 
-/** As in Node, a slow consumer gets every tick, while the ticks of a pause become one. */
+/** The iterator form of setInterval. As in Node, a slow consumer gets every tick, but a pause coalesces ticks. */
 async function* ticks(
   incarnation: Incarnation,
   ms: number,
@@ -140,7 +140,7 @@ function wait(incarnation: Incarnation, ms: number, value: unknown, options: Can
   });
 }
 
-/** Node's Timeout and Immediate. `ref` has no effect: a run ends with its body. */
+/** Implements Node's Timeout and Immediate. `ref` has no effect, because a run ends when its test body returns. */
 class VirtualTimeout {
   readonly #incarnation: Incarnation;
   readonly #start: () => Timer;
@@ -154,7 +154,7 @@ class VirtualTimeout {
     { ms, args, repeats }: { ms: number; args: unknown[]; repeats?: boolean },
   ) {
     if (typeof act !== "function") throw new TypeError('The "callback" argument must be of type function');
-    const scope = new AsyncResource("VirtualTimeout"); // keeps the stores of the program's own AsyncLocalStorage
+    const scope = new AsyncResource("VirtualTimeout"); // preserves the application's AsyncLocalStorage context
     const fire = (): void => scope.runInAsyncScope(act, this, ...args);
     this.#incarnation = incarnation;
     this.#start = () => (repeats === true ? incarnation.every(ms, fire) : incarnation.after(ms, fire));

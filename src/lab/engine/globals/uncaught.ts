@@ -1,8 +1,7 @@
-// Unhandled rejections, uncaught exceptions and `process.exit` in simulated code. They would end a real process; here
-// they fail the seed.
+// Turns unhandled rejections, uncaught exceptions and `process.exit` in simulated code into a failure of the seed.
 //
-// A listener wouldn't do: the test runner has its own, and would report the error without its seed, once for every run
-// of the shrinking.
+// This patches `process.emit`, because adding a listener is not enough: the test runner's own listener would also
+// report the error, without the seed, and again for every run during shrinking.
 import { runInThisContext } from "node:vm";
 import { currentIncarnation } from "../incarnation.ts";
 import type { Patches } from "./patches.ts";

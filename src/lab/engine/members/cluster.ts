@@ -11,14 +11,14 @@ import type { ApiSettings } from "./server.ts";
 import { StateTracer } from "./state-tracer.ts";
 
 export interface ClusterOptions {
-  /** The number of first members. Default: 3. */
+  /** The number of initial members. Default: 3. */
   readonly size?: number | undefined;
   /** Overrides SERVE_DEFAULTS. */
   readonly config?: Partial<MemberConfig> | undefined;
   readonly api?: ApiSettings | undefined;
-  /** The members share a secret. */
+  /** Whether the members authenticate each other with a shared secret. */
   readonly hasSecret?: boolean | undefined;
-  /** The run fails with RuleBroken if the transport breaks one of its rules. */
+  /** Whether to check the peer transport's invariants. A violation fails the run with RuleBroken. */
   readonly judgesTransport?: boolean | undefined;
 }
 
@@ -26,7 +26,7 @@ export class VirtualCluster {
   readonly connectionFaults: ConnectionFaults;
   readonly #context: MemberContext;
   readonly #byName = new Map<string, VirtualMember>();
-  /** Without the retired ones. */
+  /** Excludes retired members. */
   readonly #byId = new Map<MemberId, VirtualMember>();
 
   constructor(peers: PeerNetwork, spawn: MemberContext["spawn"], options: ClusterOptions) {
@@ -46,7 +46,7 @@ export class VirtualCluster {
     return [...this.#byId.values()].map(({ name }) => name);
   }
 
-  /** The running member that leads the newest term. Undefined: none does, as during an election. */
+  /** The running leader of the highest term, or undefined if there is none, for example during an election. */
   get leader(): string | undefined {
     const replicas = [...this.#byId.values()].flatMap(({ name, running }) =>
       running ? [{ name, replica: running.replica }] : [],
@@ -55,7 +55,7 @@ export class VirtualCluster {
     return replicas.find(({ replica }) => replica.role === "leader" && replica.term === term)?.name;
   }
 
-  /** All members are ready, and use the newest cluster version. */
+  /** Whether all members are ready and use the newest cluster version. */
   get isReady(): boolean {
     for (const { isReady, running } of this.#byId.values())
       if (!isReady || running?.clusterVersion !== NEWEST_VERSION) return false;
@@ -77,7 +77,7 @@ export class VirtualCluster {
     this.#add(name, id, { names: [...this.names, name], state: "existing" });
   }
 
-  /** Kills a member for good, after the cluster has removed it. */
+  /** Permanently stops a member that has been removed from the cluster. */
   retire(name: string): void {
     const member = this.member(name);
     member.retire();

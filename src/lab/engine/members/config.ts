@@ -6,7 +6,7 @@ import { PEER_PORT, peerUrlOf } from "../peers/peer-network.ts";
 
 export type VirtualConfig = MemberConfig & StartConfig;
 
-/** --initial-cluster, by name, and --initial-cluster-state. */
+/** The member names of --initial-cluster, and the value of --initial-cluster-state. */
 export interface InitialCluster {
   readonly names: readonly string[];
   readonly state: StartConfig["initialClusterState"];
@@ -14,9 +14,7 @@ export interface InitialCluster {
 
 export const CLIENT_PORT = 2379;
 
-/**
- * No real directory can have this path. So a write that bypasses the virtual files fails, and leaves nothing behind.
- */
+/** This path cannot exist, so a write that accidentally bypasses the virtual file system fails harmlessly. */
 const DIRECTORIES = { dataDir: "/dev/null/data", walDir: undefined };
 export const DATA_LAYOUT = dataLayout(DIRECTORIES);
 
@@ -61,5 +59,5 @@ export function virtualConfig(
   };
 }
 
-/** The secret of a cluster that has one. */
+/** The shared secret for simulated clusters that authenticate their peers. */
 export const PEER_SECRET = new ClusterSecret(["the secret of a simulated cluster"], { isRequired: true });

@@ -1,5 +1,5 @@
-// A password hasher for simulated members. It takes bcrypt's time, but in virtual time and without threads. It protects
-// nothing.
+// A fake password hasher for simulated members. It takes as long as bcrypt, but in virtual time and without threads. It
+// is not secure.
 import { hash } from "node:crypto";
 import type { ApiHost } from "../../../db/api/index.ts";
 import type { Incarnation } from "../incarnation.ts";

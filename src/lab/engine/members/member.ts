@@ -1,4 +1,4 @@
-// A member of a simulated cluster over all its processes, with the supervisor that restarts it.
+// A member of a simulated cluster. It owns the member's disk, and restarts the server process like a supervisor.
 import type { MemberId } from "../../../base/index.ts";
 import type { MemberConfig, MemberHost, ReplicatedMember } from "../../../db/member/index.ts";
 import { readIdentity } from "../../../server/start/index.ts";
@@ -15,13 +15,13 @@ import type { StateTracer } from "./state-tracer.ts";
 export interface MemberContext extends Pick<ServerOptions, "peers" | "transportJudge" | "secret" | "api"> {
   readonly spawn: (definition: ProcessDefinition) => VirtualProcess;
   readonly config: Partial<MemberConfig> | undefined;
-  /** Undefined: no trace is recorded. */
+  /** Undefined if no trace is recorded. */
   readonly tracer: StateTracer | undefined;
 }
 
 interface MemberDefinition {
   readonly name: string;
-  /** The id that its start must find. */
+  /** The member ID that the server is expected to determine at startup. */
   readonly id: MemberId;
   readonly initialCluster: InitialCluster;
 }
@@ -53,7 +53,7 @@ export class VirtualMember {
   /** Ends the downtime after `stop`. */
   #restart: (() => void) | undefined;
 
-  /** Starts in a later event. */
+  /** The server starts asynchronously. */
   constructor({ name, id, initialCluster }: MemberDefinition, context: MemberContext) {
     this.name = name;
     this.id = id;
@@ -74,22 +74,22 @@ export class VirtualMember {
     return this.#server !== undefined;
   }
 
-  /** The cluster has a leader, and knows this start of the member. */
+  /** Whether the cluster has a leader and has registered this member since its latest start. */
   get isReady(): boolean {
     return this.#server?.member?.isReady === true;
   }
 
-  /** The member has learned of its removal. */
+  /** Whether the member has learned of its removal. */
   get isRemoved(): boolean {
     return this.#hasExitedAsRemoved || readIdentity(DATA_LAYOUT.identity, this.#disk)?.removed === true;
   }
 
-  /** For reading only: a call would run in the caller's incarnation. */
+  /** The running member, for inspection only: its methods would execute in the caller's simulated process. */
   get running(): ReplicatedMember | undefined {
     return this.#server?.member?.served;
   }
 
-  /** Shuts down cleanly, and stays down until `start`. Resolves when the process has ended, also by a crash. */
+  /** Shuts down gracefully, and stays down until `start`. Resolves when the process has exited or crashed. */
   async stop(): Promise<void> {
     const server = this.#server;
     if (server === undefined) return this.#stayDown();
@@ -97,7 +97,7 @@ export class VirtualMember {
     await new Promise<void>((resolve) => {
       server.incarnation.atDeath(() => {
         this.#stayDown();
-        this.#after(0, resolve); // never, if the run has ended
+        this.#after(0, resolve); // does not fire if the run has ended
       });
     });
   }
@@ -110,7 +110,7 @@ export class VirtualMember {
     restart();
   }
 
-  /** Kills the member for good. */
+  /** Kills the member permanently. */
   retire(): void {
     this.#process.holdDown("retired");
   }
@@ -130,7 +130,10 @@ export class VirtualMember {
     server.run((why) => this.#exited(incarnation, why));
   }
 
-  /** A start may be refused after a removal, and while no peer that answers knows of the member's addition. */
+  /**
+   * Handles a server exit. A startup error is expected only if the member was removed, or if it is joining and no
+   * reachable peer knows yet that it was added.
+   */
   #exited(incarnation: Incarnation, why: ServerExit): void {
     this.#hasExitedAsRemoved ||= why === "removed";
     const isJoining = this.#initialCluster.state === "existing" && !this.#disk.exists(DATA_LAYOUT.identity);

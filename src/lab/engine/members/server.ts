@@ -1,5 +1,5 @@
-// One simulated server process. It runs the shipped start, transport, member and gRPC services, and replaces only the
-// clock, the sockets and the files. server/member-server.ts is its counterpart on Node.
+// One simulated server process. It runs the production startup code, transport, member and gRPC services, and replaces
+// only the clock, the sockets and the files. server/member-server.ts is its production counterpart.
 
 import { inspect } from "node:util";
 import { isSystemError, stackOf } from "../../../base/index.ts";
@@ -35,7 +35,7 @@ export type ApiSettings = Pick<GrpcServerOptions, "limits" | "streamsMax" | "cli
 
 export interface ServerOptions {
   readonly config: VirtualConfig;
-  /** Undefined: it has no client port. */
+  /** If undefined, the server opens no client port. */
   readonly api: ApiSettings | undefined;
   readonly secret: ClusterSecret | undefined;
   readonly disk: VirtualFiles;
@@ -44,18 +44,18 @@ export interface ServerOptions {
   readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
   /** See withFaultyRelease. */
   readonly isFaultyRelease?: boolean;
-  /** A fault has damaged its files, so a CorruptionError is a correct refusal to start. */
+  /** Whether a fault has corrupted the server's files, so that a CorruptionError at startup is expected. */
   readonly isDamaged?: boolean;
   readonly probe?: ServerProbe;
 }
 
-/** The points at which a system observes a server, and aims faults at it. */
+/** Hooks with which a simulated system observes a server and times its faults. */
 export interface ServerProbe extends StartEvents {
   /** See mountFiles. */
   changedFile?(change: FileChange): void;
-  /** The process starts a second member, because the first one was removed or unfit. */
+  /** Called when the process rejoins as a new member, because its previous member was removed or must be replaced. */
   rejoins?(): void;
-  /** Returns the parts of the member that is about to start, with observers around them. */
+  /** Called before the member starts. Returns `host`, wrapped with observers. */
   instrument?(host: MemberHost, opened: OpenedMember): MemberHost;
 }
 
@@ -63,11 +63,11 @@ export interface StartedMember {
   readonly served: ReplicatedMember;
   readonly peers: OpenedMember["peers"];
   readonly sinceMs: number;
-  /** The cluster has a leader, and knows this start of the member. */
+  /** Whether the cluster has a leader and has registered this member since its latest start. */
   isReady: boolean;
 }
 
-/** Why a process exits. A ServerConfigError is a refusal to start. */
+/** The reason for a process exit. A ServerConfigError means that the server refused to start. */
 export type ServerExit = ExitReason | "stopped" | "full disk" | "faulty release" | ServerConfigError;
 
 export class VirtualServer {
@@ -93,12 +93,15 @@ export class VirtualServer {
     });
   }
 
-  /** Undefined until the member has started, and after its end. */
+  /** Undefined before the member has started and after it has stopped. */
   get member(): StartedMember | undefined {
     return this.incarnation.isDead ? undefined : this.#member;
   }
 
-  /** Call it within the incarnation. `exit` must kill the process. Any other error than a refusal fails the run. */
+  /**
+   * Runs the server. Must be called within the incarnation, and `exit` must kill the process. Expected startup errors
+   * are passed to `exit`; any other error fails the run.
+   */
   run(exit: (why: ServerExit) => void): void {
     const { incarnation } = this;
     let starts = 0;
@@ -129,7 +132,7 @@ export class VirtualServer {
   async #runMember(sawLeader: () => void): Promise<ExitReason | "stopped"> {
     const resources = new AsyncDisposableStack();
     const opening = this.#open(resources).catch(async (error: unknown) => {
-      if (error instanceof DirectoryChangedError) await resources.disposeAsync(); // the process starts again
+      if (error instanceof DirectoryChangedError) await resources.disposeAsync(); // startup will be retried
       throw error;
     });
     const opened = await Promise.race([opening, this.#stopRequest.promise]);
@@ -149,7 +152,7 @@ export class VirtualServer {
     const { incarnation } = this;
     const { disk, pace, peers, secret, isFaultyRelease, probe = {} } = this.#options;
     const storeBytes = (): number => this.#member?.served.watchable.store.sizeBytes ?? 0;
-    disk.makeDirectory(DATA_LAYOUT.wal); // a real server makes it for its locks
+    disk.makeDirectory(DATA_LAYOUT.wal); // a real server creates this directory for its lock files
     const adapters = mountStorage(disk, incarnation, { scheduler: this.#apiHost.scheduler, pace, storeBytes });
     return openMember(this.config, {
       runtime: runtimeOn(incarnation),
@@ -188,7 +191,7 @@ export class VirtualServer {
         },
       },
       explain(error) {
-        // A probe throws it within the member, which catches it like any other error.
+        // The member has caught a violation that a probe threw, so report it here.
         if (error instanceof RuleBroken) incarnation.fail(error);
         return stackOf(error);
       },
@@ -208,7 +211,7 @@ export class VirtualServer {
     return api;
   }
 
-  /** Lines go to the trace, and a fatal one fails the run. */
+  /** Creates a logger that writes to the trace. A fatal message fails the run. */
   #openLog(): EventLog {
     const { incarnation } = this;
     const { name: replica } = incarnation;

@@ -1,17 +1,18 @@
-// The `state` events of simulated members: the changes of their Raft state and log from one turn to the next.
+// Emits the `state` trace events of simulated members: the changes to their Raft state and log in each event loop
+// iteration.
 import type { MemberId } from "../../../base/index.ts";
 import { decodeProposal, nodeIdOf, type ReplicaView } from "../../../db/replica/index.ts";
 import { describeCommand, traceEntryOf } from "../../simulator/index.ts";
 import type { LogChange, StateFields, TraceEntry } from "../../trace/index.ts";
 import type { RunTimeline } from "../timeline.ts";
 
-/** A member as the trace shows it so far. */
+/** The state of a member as last recorded in the trace. */
 interface Shown {
   replica: ReplicaView | undefined;
   fields: StateFields;
   /** The last index in the snapshot. */
   baseIndex: number;
-  /** The terms of the entries after it. */
+  /** The terms of the entries after `baseIndex`. */
   terms: number[];
 }
 
@@ -26,7 +27,7 @@ export class StateTracer {
   readonly #timeline: RunTimeline;
   readonly #names = new Map<string, string>();
   readonly #shown = new Map<string, Shown>();
-  /** By index. A replica doesn't tell the term of its snapshot, but some member has had that entry in its log. */
+  /** The terms of committed entries, by index. Used to look up a snapshot's term, which a replica does not expose. */
   readonly #committedTerms: number[] = [];
 
   constructor(timeline: RunTimeline) {

@@ -1,10 +1,10 @@
-// Faults of single connections between members, while their machines and all other connections work.
+// Injects faults into individual peer connections, while the machines and all other connections keep working.
 import { type Prng, unreachable } from "../../../base/index.ts";
 import type { VirtualSocket } from "../socket.ts";
 import type { FirewallRule, PeerNetwork } from "./peer-network.ts";
 import type { TransportJudge } from "./transport-judge.ts";
 
-/** Named as the summary counts them. */
+/** The kinds of faults. These strings are also the names of coverage counters. */
 export const CONNECTION_FAULTS = [
   "peer connections reset",
   "peer connections left half open",
@@ -19,15 +19,15 @@ export type ConnectionFault = (typeof CONNECTION_FAULTS)[number];
 
 interface Draw {
   readonly random: Prng;
-  /** The fault ends within this time, unless only the transport can end it. */
+  /** The maximum duration of the fault. Does not apply to faults that last until the transport reconnects. */
   readonly leftMs: number;
 }
 
 /** Longer than an election timeout. */
 const STALL_MS_MAX = 2500;
-/** Longer than a connection may be silent. */
+/** Longer than the transport's timeout for a silent connection. */
 const SLOW_MS_MAX = 9000;
-/** A dropped attempt to connect lasts until its timeout. */
+/** A connection attempt whose packets are dropped lasts until this timeout. */
 const CONNECTING_MS_MAX = 3000;
 
 export class ConnectionFaults {
@@ -39,7 +39,7 @@ export class ConnectionFaults {
     this.#judge = judge;
   }
 
-  /** Draws faults for the next `ms`, and passes each one that begins to `count`. */
+  /** Schedules random faults over the next `ms`, and calls `count` for each fault that is injected. */
   schedule(random: Prng, ms: number, count: (fault: ConnectionFault) => void): void {
     const { timeline } = this.#peers.tcp.network;
     for (let left = random.integer({ from: 1, to: 5 }); left > 0; left--) {
@@ -51,7 +51,7 @@ export class ConnectionFaults {
     }
   }
 
-  /** Draws a fault for one of these connections. Undefined: the drawn kind fits none of them. */
+  /** Injects a random fault into one of the connections. Returns its kind, or undefined if it was not applicable. */
   inflict(callers: readonly VirtualSocket[], draw: Draw): ConnectionFault | undefined {
     const { lanes, firewall, tcp } = this.#peers;
     const kind = draw.random.pick(CONNECTION_FAULTS);
@@ -65,8 +65,8 @@ export class ConnectionFaults {
   }
 
   /**
-   * Stops a member's calls until the result is called. The links count as working meanwhile, because the member can use
-   * the connections that its peers have opened.
+   * Blocks a member's outgoing connections with a firewall, and returns a function that unblocks them. The links still
+   * count as working, because the member can use the connections that its peers have opened.
    */
   block({ from, to }: Omit<FirewallRule, "action">, random: Prng): () => void {
     const peers = this.#peers;
@@ -83,7 +83,7 @@ export class ConnectionFaults {
     };
   }
 
-  /** Both ends get a reset, and further bytes are lost. */
+  /** Resets both ends of a connection, and drops any further data. */
   reset(caller: VirtualSocket): void {
     const { queue } = this.#peers.tcp.network.timeline;
     this.#disturbFor(caller, 0);
@@ -93,13 +93,13 @@ export class ConnectionFaults {
     }
   }
 
-  /** The next bytes that this end sends arrive only after `ms`. */
+  /** Delays the data that `socket` sends next until `ms` from now. */
   stall(socket: VirtualSocket, ms: number): void {
     this.#disturbFor(socket, ms);
     socket.outbound.delay(ms);
   }
 
-  /** All further packets are lost, as when a NAT forgets the connection. Only a timeout can end it. */
+  /** Drops all further packets, as when a NAT mapping expires. The transport can detect this only by a timeout. */
   silence(caller: VirtualSocket): void {
     this.#disturbWhileOpen(caller);
     for (const socket of [caller, caller.peer]) socket?.outbound.sever();

@@ -13,7 +13,7 @@ export class PeerLabels {
     this.#isHttp = isHttp;
   }
 
-  /** Call it with every write, in order. Frames that aren't messages are shown as heartbeats. */
+  /** Must be called with every write, in order. Control frames are marked as heartbeats. */
   labelsIn(sender: Side, bytes: Buffer): readonly PacketLabel[] {
     if (this.#isHttp) return [{ message: httpHeadline(bytes) ?? "HTTP body", bytes: bytes.length }];
     const frames = this.#readers[sender].push(bytes.subarray(this.#preambleBytes));
@@ -22,7 +22,7 @@ export class PeerLabels {
   }
 }
 
-/** "GET /members" or "HTTP/1.1 401"; undefined: the write continues a body. */
+/** Returns a label such as "GET /members" or "HTTP/1.1 401", or undefined if the bytes are part of a body. */
 export function httpHeadline(bytes: Buffer): string | undefined {
   return /^(GET|POST|HTTP\/1\.1) [^ ?]+/.exec(bytes.toString("latin1", 0, 64))?.[0];
 }

@@ -1,4 +1,4 @@
-// The sockets of the members' peer ports, and the connections between them as targets of faults.
+// Provides the sockets for the members' peer ports, and tracks peer connections so that faults can target them.
 
 import type net from "node:net";
 import * as timers from "node:timers";
@@ -20,24 +20,24 @@ const { setImmediate: realSetImmediate } = timers;
 export const PEER_PORT = 2380;
 const CLOSED_PORT = PEER_PORT + 1;
 const ALIAS_SUFFIX = ".alias";
-/** A handshake, a ping and the first messages. */
+/** The number of initial writes to record per connection: enough for the handshake, a ping and a few messages. */
 const OPENING_WRITES = 8;
 
 export function peerUrlOf(name: string): string {
   return `http://${name}:${PEER_PORT}`;
 }
 
-/** Further URLs of a machine: one leads to its peer port, and one to a closed port. */
+/** Returns two additional URLs for a machine: one for its peer port, and one for a closed port. */
 export function aliasUrls(name: string): { readonly working: string; readonly closed: string } {
   return { working: peerUrlOf(name + ALIAS_SUFFIX), closed: `http://${name}:${CLOSED_PORT}` };
 }
 
-/** The clock and the randomness of a process, as the peer port takes them. */
+/** Adapts a simulated process's clock and random generator to the transport's Runtime interface. */
 export function runtimeOn(incarnation: Incarnation): Runtime {
   return { clock: incarnation, randomBytes: (length) => incarnation.fillRandom(Buffer.allocUnsafe(length)) };
 }
 
-/** A firewall's rule against new connections in one direction. */
+/** A firewall rule that blocks new connections in one direction. */
 export interface FirewallRule {
   readonly from: string;
   readonly to: readonly string[];
@@ -51,7 +51,7 @@ interface Direction {
 
 interface Lane {
   readonly name: LaneName | undefined;
-  /** The caller's first writes. */
+  /** The first writes of the dialing side. */
   readonly opening: Buffer[];
 }
 
@@ -59,19 +59,19 @@ type WriteObserver = (sender: Side, bytes: Buffer) => void;
 
 export class PeerNetwork {
   readonly tcp: VirtualTcp;
-  /** Looking up a peer's name takes up to this time. */
+  /** The maximum duration of a DNS lookup. */
   readonly lookupMsMax: number;
-  /** The callers' ends of the open connections that speak the peer protocol. */
+  /** The open connections that use the peer protocol, keyed by the dialing socket. */
   readonly lanes = new Map<VirtualSocket, Lane>();
   /** The current rule. There is at most one, so two members can always connect in some direction. */
   firewall: FirewallRule | undefined;
-  /** Called with the caller's end of each HTTP connection. Its result observes that connection's writes. */
+  /** Called with the client socket of each HTTP connection. Returns an observer for that connection's writes. */
   onHttp: ((caller: VirtualSocket) => WriteObserver) | undefined;
-  /** By "from>to": when a firewall last stopped a connection. */
+  /** The time at which a firewall last blocked a connection, keyed by "from>to". */
   readonly #stoppedMs = new Map<string, number>();
-  /** By machine: when a process last opened the peer port. */
+  /** The time at which each machine's peer port was last opened. */
   readonly #openedMs = new Map<string, number>();
-  /** By machine: how often it has moved. Only its latest address leads to it. */
+  /** The number of address changes of each machine. Only the latest address is reachable. */
   readonly #moves = new Map<string, number>();
   readonly #httpSockets = new Set<VirtualSocket>();
 
@@ -80,12 +80,12 @@ export class PeerNetwork {
     this.lookupMsMax = lookupMsMax;
   }
 
-  /** The callers' ends of the connections to machines that have vanished. */
+  /** The dialing sockets of half-open connections, whose remote machine died without closing them. */
   get staleLanes(): readonly VirtualSocket[] {
     return [...this.lanes.keys()].filter(({ peer }) => peer?.incarnation.hasVanished);
   }
 
-  /** The virtual sockets have the part of Node's interface that the peer port uses. */
+  /** Returns a process's socket factory. Virtual sockets implement only the part of net.Socket that peers use. */
   socketsOn(incarnation: Incarnation): PeerSockets {
     const asNodeSocket = (socket: VirtualSocket) => socket as unknown as net.Socket;
     return {
@@ -112,7 +112,7 @@ export class PeerNetwork {
     this.#moves.set(machine, (this.#moves.get(machine) ?? 0) + 1);
   }
 
-  /** Whether a firewall has stopped a connection since that time. */
+  /** Returns whether a firewall has blocked a connection since `sinceMs`. */
   wasStopped({ from, to }: Direction, sinceMs: number): boolean {
     return (this.#stoppedMs.get(`${from}>${to}`) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
@@ -121,14 +121,17 @@ export class PeerNetwork {
     return (this.#openedMs.get(machine) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
 
-  /** The callers' ends of the connections from one member to another. */
+  /** Returns the dialing sockets of the connections from one member to another. */
   lanesBetween({ from, to }: Direction): readonly VirtualSocket[] {
     return [...this.lanes.keys()].filter(
       ({ incarnation, remoteAddress }) => incarnation.name === from && remoteAddress === to,
     );
   }
 
-  /** Call it when all processes are dead. Node keeps the HTTP parser of an open socket, and with it the whole run. */
+  /**
+   * Destroys the HTTP sockets after all processes are dead. Node retains the HTTP parser of an open socket, which would
+   * keep the whole run in memory.
+   */
   async releaseParsers(): Promise<void> {
     for (const socket of this.#httpSockets) socket.incarnation.contain(() => socket.destroy());
     await new Promise((resolve) => realSetImmediate(resolve)); // the errors that follow still belong to the run

@@ -1,10 +1,10 @@
-// The messages that one member has handed to the transport for another one, and which of them have arrived.
+// Tracks the messages that one member has sent to another and that have not yet arrived.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 
 export interface SentMessage {
   readonly message: PeerMessage;
   readonly atMs: number;
-  /** A later append has made it unnecessary: see db/adapters/peers/commit-updates.ts. */
+  /** Whether a later AppendEntries made this message unnecessary. See db/adapters/peers/commit-updates.ts. */
   isSuperseded: boolean;
 }
 
@@ -12,7 +12,7 @@ export interface SentMessage {
 const SUPERSEDED_MS = 3;
 
 export class SentMessages {
-  /** Those that haven't arrived, the oldest first. */
+  /** The undelivered messages, oldest first. */
   readonly #missing: SentMessage[] = [];
   #lastAppend: SentMessage | undefined;
 
@@ -25,19 +25,19 @@ export class SentMessages {
     this.#lastAppend = sent;
   }
 
-  /** Removes a message that has arrived, and returns it as it was sent. Of equal ones it takes the newest. */
+  /** Removes and returns the newest sent message that equals `arrived`. */
   take(arrived: PeerMessage): SentMessage | undefined {
     const at = this.#missing.findLastIndex(({ message }) => isSameMessage(message, arrived));
     return at === -1 ? undefined : this.#missing.splice(at, 1)[0];
   }
 
-  /** The messages that were sent after `fromMs` and before `toMs`, and are still due. */
+  /** Returns the messages sent between `fromMs` and `toMs` (exclusive) that are neither delivered nor superseded. */
   missingBetween({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): readonly SentMessage[] {
     const first = this.#missing.findLastIndex(({ atMs }) => atMs <= fromMs) + 1;
     return this.#missing.slice(first).filter(({ atMs, isSuperseded }) => atMs < toMs && !isSuperseded);
   }
 
-  /** Whether a message equal to this one is missing. An arrival then can't be attributed to either. */
+  /** Returns whether an identical message is undelivered, in which case it is ambiguous which of them arrived. */
   hasEqual(arrived: PeerMessage): boolean {
     return this.#missing.some(({ message }) => isSameMessage(message, arrived));
   }
@@ -53,7 +53,10 @@ export function mayQueue(message: PeerMessage): boolean {
   return message.type === "StoreChunk" || message.type === "ProposalsForwarded";
 }
 
-/** The transport may waive the reply to an empty append. `mayOvertake` is meant for it, and isn't transmitted. */
+/**
+ * Compares messages, allowing for two differences: the transport may clear `replyWanted` on an empty AppendEntries, and
+ * it does not transmit the `mayOvertake` hint.
+ */
 function isSameMessage(sent: PeerMessage, arrived: PeerMessage): boolean {
   if (sent.type !== arrived.type) return false;
   if (sent.type !== "AppendEntries" || arrived.type !== "AppendEntries") return isEqual(sent, arrived);
@@ -62,7 +65,7 @@ function isSameMessage(sent: PeerMessage, arrived: PeerMessage): boolean {
   return isEqual({ ...sent, replyWanted, mayOvertake: undefined }, arrived);
 }
 
-/** Unlike for node:util, a Buffer may equal a Uint8Array, and a missing field equals an undefined one. */
+/** Deep equality. Unlike in node:util, a Buffer may equal a Uint8Array, and a missing field equals undefined. */
 function isEqual(sent: unknown, arrived: unknown): boolean {
   if (typeof sent !== "object" || typeof arrived !== "object" || sent === null || arrived === null)
     return sent === arrived;

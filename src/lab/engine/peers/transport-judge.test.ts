@@ -1,4 +1,4 @@
-// The rule "appends keep their order", with a transport that the test plays by hand.
+// Tests the check of the rule "appends keep their order" against a scripted fake transport.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberPeers, PeerListener } from "../../../db/member/index.ts";
@@ -19,8 +19,8 @@ function append(prevLogIndex: number): PeerMessage {
 }
 
 /**
- * On a working link, the leader's first append is lost and its second arrives. Just before, the member `learner` has
- * learned a new address of its peer. Returns the broken rule.
+ * Loses the leader's first AppendEntries on a healthy link, and delivers the second. In between, the member named by
+ * `learner` learns a new address for its peer. Returns the violated rule, if any.
  */
 function ruleBrokenByLostAppend({ learner }: { readonly learner?: Name }): string | undefined {
   const timeline = new RunTimeline("1", undefined);
@@ -44,7 +44,7 @@ function ruleBrokenByLostAppend({ learner }: { readonly learner?: Name }): strin
     };
   };
   const members = { leader: start("leader", "follower"), follower: start("follower", "leader") };
-  // All of it happens between two of the judge's periodic checks.
+  // All these events occur between two periodic checks.
   timeline.queue.at(5010, () => members.leader.send([append(1)]));
   timeline.queue.at(5020, () => learner && members[learner].learnNewAddress());
   timeline.queue.at(5030, () => members.leader.send([append(2)]));

@@ -1,10 +1,11 @@
-// The rules of the transport, judged at the boundary between each member and its peers.
+// Checks the invariants of the peer transport, at the boundary between each member and its peers.
 //
-// Problem: Raft tolerates lost, repeated and reordered messages. A transport that loses every tenth one, or never
-// notices a crash, only makes the cluster slow, and no client can prove that wrong.
+// Problem: Raft tolerates lost, duplicated and reordered messages. A transport that loses every tenth message, or never
+// detects a crash, only makes the cluster slow, so checks of client histories cannot find such bugs.
 //
-// Idea: compare what members send with what they receive. A link *works* once both members have run and known each
-// other for a while, without a pause or a fault between them. A working link has no excuse for a loss.
+// Idea: compare the messages that members send with those that they receive. A link counts as *working* once both
+// members have been running and listing each other for a while, without a pause or a fault between them. A working link
+// must not lose messages.
 import type { MemberId } from "../../../base/index.ts";
 import type { MemberPeers, PeerListener } from "../../../db/member/index.ts";
 import { nodeIdOf, type PeerMessage } from "../../../db/replica/index.ts";
@@ -17,17 +18,17 @@ import { aliasUrls, type PeerNetwork } from "./peer-network.ts";
 import { hasEntries, mayQueue, SentMessages } from "./sent-messages.ts";
 
 const CHECK_EVERY_MS = 250;
-/** A retransmission, a ping that finds its connection reset, a backoff and a handshake, with a margin. */
+/** The time allowed for reconnecting: a retransmission, a failed ping, a backoff and a handshake, plus a margin. */
 const RECONNECT_MS = 2000;
-/** Several times the longest delay of a packet. */
+/** The time allowed for delivery: several times the maximum packet delay. */
 const DELIVERY_MS_MAX = 400;
-/** Two backoffs and a few packets. */
+/** The time allowed for detecting a peer's exit: two backoffs and a few packet delays. */
 const DEATH_NOTICE_MS_MAX = 800;
-/** Six pings and the wait for the first, with a margin. */
+/** The time allowed for closing a silent connection: six pings, the wait for the first ping, and a margin. */
 const SILENCE_MS_MAX = 7500;
-/** A lane that a firewall stops tries again within this time. */
+/** The maximum interval between connection attempts that a firewall blocks. */
 const ATTEMPT_MS_MAX = 4000;
-/** A caller that has written more than its hello and its proof has been accepted. */
+/** The dialer's writes in a handshake (hello and proof). Any further write means that the handshake succeeded. */
 const HANDSHAKE_WRITES = 2;
 
 interface Ids {
@@ -35,32 +36,32 @@ interface Ids {
   readonly memberId: MemberId;
 }
 
-/** A member from its start to its end. */
+/** The checker's state for one running member. */
 interface Endpoint extends Ids {
   readonly incarnation: Incarnation;
   readonly peers: MemberPeers;
   readonly replica: PeerListener["replica"];
   readonly startedMs: number;
-  /** The other running members that its store lists: under which URLs, and since when. */
+  /** The other running members in this member's member list, with their URLs and the time since which they apply. */
   readonly known: Map<Endpoint, { readonly urls: string; readonly sinceMs: number }>;
-  /** When its link to a member was last seen working. */
+  /** When the link to each peer was last seen working. */
   readonly workedMs: Map<MemberId, number>;
-  /** When it last got a notice of a member's death. */
+  /** When the transport last reported each peer as dead. */
   readonly deathNoticeMs: Map<MemberId, number>;
 }
 
 export class TransportJudge {
   readonly #peers: PeerNetwork;
   readonly #timeline: RunTimeline;
-  /** By node id. */
+  /** The running members, by node ID. */
   readonly #running = new Map<string, Endpoint>();
-  /** By sender, then by receiver. They outlast both, because a message may outlast its sender. */
+  /** Sent messages by sender and receiver. They are kept across restarts, because they may still be in flight. */
   readonly #sent = new Map<string, Map<string, SentMessages>>();
   /** The cluster of each member that has run, by node id. */
   readonly #clusters = new Map<string, bigint>();
   /** When each member last closed its port. */
   readonly #endedMs = new Map<MemberId, number>();
-  /** By pair of machines: until when a bulk lane between them is slow. */
+  /** For each pair of machines, the time until which a bulk connection between them is slowed. */
   readonly #slowUntilMs = new Map<string, number>();
 
   constructor(peers: PeerNetwork) {
@@ -69,7 +70,7 @@ export class TransportJudge {
     this.#keepChecking();
   }
 
-  /** Returns `peers` under observation. */
+  /** Wraps a member's transport so that its traffic is checked. */
   watch(peers: MemberPeers, incarnation: Incarnation, { clusterId, memberId }: Ids): MemberPeers {
     let self: Endpoint | undefined;
     incarnation.atDeath(() => this.#ended(self));
@@ -108,19 +109,22 @@ export class TransportJudge {
     };
   }
 
-  /** A fault has made a connection useless, so its caller must give it up. */
+  /** Checks that the dialing side closes a connection that a fault has made unusable. */
   requireClosing(caller: VirtualSocket): void {
     const { incarnation, remoteAddress } = caller;
     const sinceMs = this.#nowMs;
     this.#timeline.queue.after(SILENCE_MS_MAX, () => {
       if (!caller.isOpen || incarnation.runningSinceMs > sinceMs) return;
-      // Bytes that a cut had held may have kept the connection alive.
+      // Data that was delayed by a partition may have kept the connection alive.
       if (caller.lastReadMs > sinceMs + DELIVERY_MS_MAX) return this.requireClosing(caller);
       this.#broken("a silent peer is given up", `${incarnation.name} keeps a dead connection to ${remoteAddress}`);
     });
   }
 
-  /** A bulk lane is slow for `ms`. Only its own messages may be late, and it must stay open while bytes arrive. */
+  /**
+   * Records that a bulk connection is slowed for `ms`. Only bulk messages may be late, and the connection must stay
+   * open while data arrives.
+   */
   slowed(caller: VirtualSocket, ms: number): void {
     const [from, to] = [caller.incarnation.name, caller.remoteAddress];
     const sinceMs = this.#nowMs;
@@ -136,7 +140,7 @@ export class TransportJudge {
       if (hasWorked)
         this.#broken("a working link stays connected", `a slow connection from ${from} to ${to} was closed`);
     };
-    // The next check notes whether the members have changed.
+    // Wait for the next periodic check, which picks up membership changes that would justify the close.
     caller.atRelease(() => this.#timeline.queue.after(CHECK_EVERY_MS, requireExcuse));
   }
 
@@ -187,7 +191,8 @@ export class TransportJudge {
   }
 
   /**
-   * A firewall's refusal looks like that of a machine whose process has died, unless that process is still connected.
+   * Checks a report that a peer has died. A false report is allowed if a firewall blocked the connection, which looks
+   * like a closed port, unless the peer still has its own connection open.
    */
   #noticedDeath(self: Endpoint, peer: MemberId): void {
     self.deathNoticeMs.set(peer, this.#nowMs);
@@ -274,7 +279,7 @@ export class TransportJudge {
     this.#broken("a working link loses nothing", `${sending}. It hasn't arrived, although ${link}`);
   }
 
-  /** From when on the link between two running members must work. That may lie in the future, or be Infinity. */
+  /** Returns the time from which the link between two members must work. It may be in the future, or Infinity. */
   #workingSinceMs(one: Endpoint, other: Endpoint): number {
     const calmSinceMs = Math.max(
       one.known.get(other)?.sinceMs ?? Number.POSITIVE_INFINITY,
@@ -292,13 +297,13 @@ export class TransportJudge {
     return Math.max(this.#workingSinceMs(one, other), slowUntilMs + RECONNECT_MS);
   }
 
-  /** The URLs under which a member's store lists another one. Undefined: none of them leads there. */
+  /** Returns the peer's URLs in a member's member list, or undefined if none of them is reachable. */
   #listedUrls({ replica }: Endpoint, { memberId, incarnation: { name } }: Endpoint): string | undefined {
     const urls = replica.members().find(({ id }) => id === memberId)?.peerUrls ?? [];
     return urls.includes(this.#peers.urlOf(name)) || urls.includes(aliasUrls(name).working) ? urls.join() : undefined;
   }
 
-  /** Whether a member has learned other URLs of a peer since the last check. It then closes its connections to it. */
+  /** Returns whether a peer's listed URLs changed since the last check, which makes the member reconnect. */
   #hasNewUrls(member: Endpoint, peer: Endpoint): boolean {
     return this.#listedUrls(member, peer) !== member.known.get(peer)?.urls;
   }

@@ -1,13 +1,13 @@
-// The types that `keelson/testing` publishes. They have an index of their own, so that the published declarations
-// refer to nothing else of the engine.
+// The public types of `keelson/testing`. They are in a separate module so that the published declarations do not depend
+// on the rest of the engine.
 import type { Client } from "../../../client/index.ts";
 
 export interface SimulationOptions {
-  /** The number of seeds, each with other faults and timings. Default: 20. */
+  /** The number of seeds to run. Each seed has different faults and timings. Default: 20. */
   readonly seeds?: number | undefined;
   /** Default: 1. */
   readonly firstSeed?: number | undefined;
-  /** A seed fails if its body takes more virtual time. Default: one hour. */
+  /** The maximum virtual time of the test body, after which the seed fails. Default: one hour. */
   readonly limitMs?: number | undefined;
   /** Called after each seed that passes. */
   readonly onSeed?: ((passed: PassedSeed) => void) | undefined;
@@ -15,19 +15,19 @@ export interface SimulationOptions {
 
 export interface PassedSeed {
   readonly seed: number;
-  /** Equal for equal runs. It covers the traffic of clients and services, and the time of every message. */
+  /** A fingerprint of the run. It covers the traffic of clients and services, and the time of every message. */
   readonly hash: string;
   readonly virtualMs: number;
 }
 
-/** What the seeds of a test that passed have covered. */
+/** The fault coverage of a passing test. */
 export interface SimulationResult {
   readonly seeds: number;
-  /** The calls of apps that no fault was aimed at in any seed, such as "put at worker.ts:18". */
+  /** The call sites in apps that no seed injected a fault at, such as "put at worker.ts:18". */
   readonly sitesWithoutFaults: readonly string[];
 }
 
-/** A cluster of three members, and the programs beside it, in virtual time. */
+/** A three-member cluster and your applications, running in virtual time. */
 export interface Simulation {
   /**
    * Starts a process with its own client, timers and clock. After a crash, `main` runs again. If it throws or rejects,
@@ -37,32 +37,34 @@ export interface Simulation {
   /**
    * Makes an object reachable over the network, such as a fake of another database. Arguments and results are copied by
    * `structuredClone`, so instances lose their class, except Buffers and thrown errors. An assertion that fails in the
-   * fake fails the seed. A method `fetch(request)` answers the global `fetch` for the host `name`.
+   * fake fails the seed. A method `fetch(request)` handles the global `fetch` for the host `name`.
    */
   service<Fake extends object>(name: string, fake: Fake, options?: ServiceOptions): Remote<Fake>;
-  /** A new client of the caller. No fault affects the body of the simulation itself. */
+  /** Creates a client that belongs to the calling process. Faults never target the test body itself. */
   client(): Client;
   sleep(ms: number): Promise<void>;
   /**
-   * Lets `ms` pass, with faults of the members and of the apps added so far. All have ended when it resolves, which the
-   * body must await. It takes longer if an "outage" has to outlast a TTL that doesn't fit into `ms`.
+   * Injects random faults into the members and the apps added so far, for `ms` of virtual time. The test body must
+   * await the promise, which resolves when all faults have ended. This takes longer than `ms` if an "outage" has to
+   * outlast a TTL that doesn't fit into that time.
    */
   chaos(ms: number, kinds?: readonly FaultKind[]): Promise<void>;
   /** Starts a fault now. Shrinking never leaves it out. */
   inflict(fault: Fault): void;
   /** The names of the members. */
   readonly members: readonly string[];
-  /** The running member that leads the newest term, which may be paused or isolated. Undefined: none does. */
+  /** The leader of the highest term, which may be paused or isolated. Undefined if no running member is the leader. */
   readonly leader: string | undefined;
 }
 
-/** A simulation with entry files, and with faults at calls. */
+/** A simulation that also supports entry files, and faults that target individual calls. */
 export interface ExtendedSimulation extends Simulation {
   /**
    * See `Simulation.app`.
    *
-   * `main` may be the path or URL of an entry file. If its default export is a function, that is called like `main`.
-   * Each life gets its own copy of the file, and of the modules that it or `main` imports.
+   * `main` may be the path or URL of an entry file. If the file's default export is a function, it is called like
+   * `main`. Each start of the app gets a fresh instance of the file, and of the modules that the file or `main`
+   * imports.
    */
   app(name: string, main: ((context: AppContext) => unknown) | string | URL, options?: AppOptions): void;
   /** See `Simulation.chaos`. */
@@ -70,7 +72,8 @@ export interface ExtendedSimulation extends Simulation {
 }
 
 /**
- * The simulation that a body receives. The other two stay narrower, because programs implement them in their wrappers.
+ * The simulation that a test body receives. `Simulation` and `ExtendedSimulation` are not extended further, because
+ * users implement them in their own wrappers.
  */
 export interface CompleteSimulation extends ExtendedSimulation {
   /**
@@ -84,18 +87,18 @@ export interface CompleteSimulation extends ExtendedSimulation {
 
 export interface AppOptions {
   /**
-   * A supervisor restarts the app after `process.exit`, and after an uncaught error of a call, such as an RpcError.
-   * Other errors still fail the seed. Default: false.
+   * Restarts the app after `process.exit`, and after an uncaught error from a call, such as an RpcError. Other errors
+   * still fail the seed. Default: false.
    */
   readonly restart?: boolean | undefined;
-  /** Variables that this app sees in `process.env`, beside those of the test. */
+  /** Variables that this app sees in `process.env`, in addition to those of the test. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface ServiceOptions {
   /**
-   * The calls of apps may overtake each other, and time out after 10 s. During `chaos` they may fail before or after
-   * their effect. An AbortSignal in the last argument ends the wait. Default: false.
+   * If true, calls from apps may be reordered, and time out after 10 s. During `chaos`, they may fail before or after
+   * taking effect. An AbortSignal in the last argument aborts the wait. Default: false.
    */
   readonly unreliable?: boolean | undefined;
 }
@@ -123,9 +126,9 @@ export type Remote<Fake> = {
 export type FaultKind = "pause" | "crash" | "isolate" | "clock";
 
 /**
- * The further kinds are aimed at the calls of apps.
+ * Adds the kinds of faults that target an app's calls.
  *
- * - "loss": a connection breaks. The request is lost, or the response, or the request arrives afterwards.
+ * - "loss": a connection breaks. The request or the response is lost, or the request arrives after the break.
  * - "delay": a request or a response is late.
  * - "outage": an app is paused or disconnected for longer than its TTL, or the members lose their quorum.
  * - "lag": a member falls behind, and serves the serializable reads.
@@ -137,11 +140,11 @@ export interface Fault {
   readonly kind: FaultKind;
   /** The name of an app, a member or a service. Services can't crash. */
   readonly target: string;
-  /** The duration. A clock is also ahead by this much, or behind if it is negative. */
+  /** The duration. For "clock", it is also the clock skew, and a negative value sets the clock back. */
   readonly ms: number;
 }
 
-/** An app gets SIGTERM, as in a deployment. It starts again after its exit, also without the option `restart`. */
+/** Sends SIGTERM to an app, as in a deployment. The app restarts after it exits, even without the `restart` option. */
 export interface Stop {
   readonly kind: "stop";
   /** The name of an app. */
