@@ -181,9 +181,9 @@ export class ProcessFaults {
       throw new RangeError(`unknown target ${JSON.stringify(target)} of a fault; the targets are ${names.join(", ")}`);
     }
     if (kind === "crash" && found.kind === "service")
-      throw new RangeError(`the service ${target} can't crash, because its state is the test's; pause or isolate it`);
+      throw new RangeError(`the service ${target} can't crash, because the test holds its state; pause or isolate it`);
     if (kind === "partition" && found.kind !== "member")
-      throw new RangeError(`${target} isn't a member: it has no peers`);
+      throw new RangeError(`${target} isn't a member, so it can't be partitioned from its peers`);
     return found;
   }
 }

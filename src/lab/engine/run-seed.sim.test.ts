@@ -26,7 +26,7 @@ async function failureOf(body: Body, options: Partial<SeedOptions> = {}): Promis
 const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
 
 describe("apps", () => {
-  test("a pause defers one app's timers, and an interval then fires once", () =>
+  test("pausing an app defers only its own timers, and coalesces missed interval ticks", () =>
     passes(async (run) => {
       const beganMs = run.nowMs;
       const seconds = { paused: [] as number[], other: [] as number[] };
@@ -39,7 +39,7 @@ describe("apps", () => {
       assert.deepEqual(seconds, { paused: [1, 4, 5], other: [1, 2, 3, 4, 5] });
     }));
 
-  test("a crash runs no finally, its lease expires, and main runs again after the last overlapping crash", () =>
+  test("a crashed app skips finally blocks, loses its lease, and restarts after overlapping crashes end", () =>
     passes(async (run) => {
       const log: string[] = [];
       run.app("worker", async ({ client }) => {
@@ -72,7 +72,7 @@ describe("apps", () => {
       assert.deepEqual(offsets, [-3000, 0]);
     }));
 
-  test("an app that a shared promise resumes has no effect while it is paused or dead", () =>
+  test("a paused or crashed app has no effects even if a shared promise wakes it", () =>
     passes(async (run) => {
       const shared = Promise.withResolvers<void>();
       const calls: string[] = [];
@@ -100,7 +100,7 @@ describe("apps", () => {
     "main throws": boom,
     "a timer throws": () => setTimeout(boom, 5),
     "a rejection is unhandled": () => void delay(5).then(boom),
-    "a tick throws": () => process.nextTick(boom),
+    "a process.nextTick callback throws": () => process.nextTick(boom),
     "a microtask throws": () => queueMicrotask(boom),
     "an abort listener throws": () => AbortSignal.timeout(5).addEventListener("abort", boom),
   };
@@ -113,7 +113,7 @@ describe("apps", () => {
       assert.equal(await failureOf(body), "RangeError: boom");
     });
 
-  test("the seed fails if the body leaves a rejection behind, or doesn't end", async () => {
+  test("the seed fails if the test body leaves an unhandled rejection or times out", async () => {
     assert.equal(await failureOf(() => void Promise.reject(new Error("left"))), "Error: left");
     assert.match(await failureOf(() => new Promise(() => undefined), { limitMs: 2000 }), /hasn't ended after 2000 ms/);
   });
@@ -129,7 +129,7 @@ describe("services", () => {
     }
   }
 
-  test("arguments and results are copies, and errors keep their class", () =>
+  test("service calls copy arguments and results, and preserve error classes", () =>
     passes(async (run) => {
       const fake = new (class extends Books {})();
       const books = run.service("books", fake);
@@ -141,14 +141,14 @@ describe("services", () => {
       await assert.rejects(books.add({ amount: -1n }), RangeError);
     }));
 
-  test("Buffers stay Buffers, at any depth", () =>
+  test("service calls preserve nested Buffers", () =>
     passes(async (run) => {
       const value = { list: [Buffer.from("a"), new Uint8Array(1)], map: new Map([["b", Buffer.from("b")]]), self: {} };
       value.self = value;
       assert.deepEqual(await run.service("mirror", { echo: (given: object) => given }).echo(value), value);
     }));
 
-  test("a value that can't be copied fails the run, although the caller catches errors", async () => {
+  test("an uncloneable service argument or result fails the run even if the caller catches the error", async () => {
     const failureWith = (argument: unknown): Promise<string> =>
       failureOf(async (run) => {
         const store = run.service("store", { open: (_: unknown) => ({ close: () => undefined }) });
@@ -158,7 +158,7 @@ describe("services", () => {
     assert.match(await failureWith(1), /^TypeError: cannot copy the result of store.open: /);
   });
 
-  test("reading a field of the fake through its service throws", () =>
+  test("reading a non-method property of a service proxy throws", () =>
     passes((run) => {
       const books = run.service("books", new Books());
       assert.throws(() => Reflect.get(books, "entries"), /books.entries isn't a method/);
@@ -185,7 +185,7 @@ describe("services", () => {
 
 describe("members", () => {
   for (const kind of ["pause", "crash", "isolate", "partition"] as const)
-    test(`${kind}: another member takes over, and the old leader catches up afterwards`, () =>
+    test(`${kind} of the leader: a new leader is elected, and the old leader catches up afterwards`, () =>
       passes(async (run) => {
         const old = leaderOf(run);
         run.inflict({ kind, target: old, ms: 8000 });
@@ -200,7 +200,7 @@ describe("members", () => {
         assert.equal((await direct.getKey("key"))?.text, "new");
       }));
 
-  test("a killed leader is noticed at once, a power loss only by timeout, and no acknowledged write is lost", async () => {
+  test("failover is immediate after kill -9, slower after power loss, and keeps acknowledged writes", async () => {
     const seen = new Set<string>();
     await searchSeeds("a kill and a power loss", 50, async (seed) => {
       const kills: string[] = [];
@@ -223,7 +223,7 @@ describe("members", () => {
     assert.deepEqual([...seen].sort(), ["kill -9: true", "power loss: false"]);
   });
 
-  test("a member joins from a snapshot, a removed one stops, and the trace follows their logs", async () => {
+  test("an added member installs a snapshot, a removed member stops, and the trace records the log", async () => {
     const state = new RunState();
     const writer = new TraceWriter((line) => assert.match(parseTraceLine(line).kind, /^(event|keyframe)$/, line));
     const trace = (event: TraceEvent): void => state.apply(writer.write(event));
@@ -248,7 +248,7 @@ describe("members", () => {
     assert.ok((log?.snapshotIndex ?? 0) > 30);
   });
 
-  test("a member that has stopped stays down through a crash, until it is started", () =>
+  test("a crash fault does not restart a stopped member", () =>
     passes(async (run) => {
       const member = run.cluster.member("m1");
       await member.stop();
@@ -260,7 +260,7 @@ describe("members", () => {
       await run.client({ endpoints: [member.endpoint] }).put("key", "value");
     }));
 
-  test("sign-in runs from the seed", async () => {
+  test("password authentication is deterministic for a given seed", async () => {
     const body: Body = async (run) => {
       const { auth } = run.client();
       await auth.addUser("root", { password: "secret" });
@@ -311,7 +311,7 @@ describe("globals", () => {
       }
     }));
 
-  test("the iterator of setInterval keeps the ticks of a slow consumer, merges those of a pause, and can be aborted", () =>
+  test("the setInterval iterator queues ticks for a slow consumer, coalesces them in a pause, and is abortable", () =>
     passes(async (run) => {
       const beganMs = run.nowMs;
       const seen: unknown[] = [];
@@ -329,7 +329,7 @@ describe("globals", () => {
       assert.deepEqual(seen, [1, 3, 3, 4, 8, 9, "ABORT_ERR"]);
     }));
 
-  test("timers can be cleared and refreshed, and keep the program's own context", () =>
+  test("virtual timers can be cleared and refreshed, and preserve the AsyncLocalStorage context", () =>
     passes(async (run) => {
       const fired: unknown[] = [];
       const storage = new AsyncLocalStorage<string>();
@@ -347,7 +347,7 @@ describe("globals", () => {
       assert.deepEqual(fired, ["argument", "store"]);
     }));
 
-  test("a date's constructor is Date, and AbortSignal.timeout refuses what Node refuses", () =>
+  test("date.constructor is the replaced Date, and AbortSignal.timeout rejects invalid delays", () =>
     passes(() => {
       assert.equal(new Date().constructor, Date);
       for (const ms of [undefined, -1, 0.5]) assert.throws(() => AbortSignal.timeout(ms as number), RangeError);
@@ -388,7 +388,7 @@ describe("globals", () => {
     assert.match(first[5] ?? "", /^0,\d+,0$/);
   });
 
-  test("code outside the run keeps real time, and nothing stays replaced", async () => {
+  test("code outside the simulation uses real time, and all globals are restored after the run", async () => {
     const owners = [
       globalThis,
       Date,
@@ -430,7 +430,7 @@ describe("globals", () => {
   });
 });
 
-test("a trace names the calls of clients and services, and doesn't change the run", async () => {
+test("tracing labels client and service calls, and does not change the run", async () => {
   const body: Body = async (run) => {
     const client = run.client();
     const watcher = client.watch("key");
@@ -461,10 +461,10 @@ test("a run works under the test runner's fake timers, and doesn't advance them"
   assert.deepEqual(await runSeed({ seed: 1 }, body), { ...expected, failure: undefined });
   assert.equal(Date.now(), 5);
   t.mock.timers.reset();
-  assert.equal(delay, realDelay, "the mock has reached the imports");
+  assert.equal(delay, realDelay, "the mock leaked into the named imports");
 });
 
-test("a run with open watches, timers and combined signals leaves nothing in memory", async () => {
+test("a run with open watches, timers and combined signals does not leak memory", async () => {
   const outside = new AbortController();
   let kept: WeakRef<object> | undefined;
   await passes(async (run) => {

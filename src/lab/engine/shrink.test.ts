@@ -19,25 +19,25 @@ async function shrunk(messageFor: (numbers: readonly number[]) => string | undef
 
 const has = (numbers: readonly number[], ...needed: number[]): boolean => needed.every((one) => numbers.includes(one));
 
-test("only the faults that the error needs remain", async () => {
+test("shrinkFaults keeps only the faults needed to reproduce the error", async () => {
   assert.deepEqual(await shrunk(() => "always"), []);
   assert.deepEqual(await shrunk((numbers) => (has(numbers, 1, 3, 4) ? "three" : undefined)), [1, 3, 4]);
 });
 
-test("a single fault is found, although no run between it and all of them fails", async () => {
+test("shrinkFaults finds a single failing fault even if all intermediate subsets pass", async () => {
   assert.deepEqual(
     await shrunk((numbers) => (numbers.length === 6 || numbers.join() === "2" ? "same" : undefined)),
     [2],
   );
 });
 
-test("a run with another error isn't accepted, but one with other numbers in its message is", async () => {
+test("shrinkFaults requires the same error message, ignoring numbers", async () => {
   const messageFor = (numbers: readonly number[]): string =>
     has(numbers, 2, 5) ? `invoice ${numbers.length} was issued twice` : "no progress";
   assert.deepEqual(await shrunk(messageFor), [2, 5]);
 });
 
-test("equal assertions in different places are different failures", () => {
+test("isSameFailure distinguishes identical assertions at different source locations", () => {
   const failureOf = (check: () => void) => {
     try {
       check();

@@ -22,7 +22,7 @@ function connect(port = 1) {
   return { server, socket, reads, events, settle };
 }
 
-test("bytes arrive in order, but writes are split and merged", async () => {
+test("virtual TCP delivers bytes in order, but splits and merges writes", async () => {
   const { socket, reads, settle } = connect();
   const writes = Array.from({ length: 300 }, (_, at) => `${1000 + at}`);
   for (const text of writes) socket.write(text);
@@ -32,13 +32,13 @@ test("bytes arrive in order, but writes are split and merged", async () => {
   assert.ok(reads.some(({ length }) => length > 4));
 });
 
-test("a closed port refuses", async () => {
+test("connecting to a closed virtual port fails with ECONNREFUSED", async () => {
   const { events, settle } = connect(2);
   await settle();
   assert.deepEqual(events, ["ECONNREFUSED"]);
 });
 
-test("the kernel closes the connections of a killed process", async () => {
+test("killing a simulated process closes its connections", async () => {
   const { server, events, settle } = connect();
   await settle();
   server.kill();
@@ -46,7 +46,7 @@ test("the kernel closes the connections of a killed process", async () => {
   assert.deepEqual(events, ["end"]);
 });
 
-test("a connection to a machine that has vanished is reset only by the next write", async () => {
+test("a half-open connection to a dead machine is reset only by the next write", async () => {
   const { server, socket, events, settle } = connect();
   await settle();
   server.hasVanished = true;

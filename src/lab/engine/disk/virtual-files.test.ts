@@ -32,13 +32,13 @@ function replace({ syncsFile, syncsDirectory }: { syncsFile: boolean; syncsDirec
   });
 }
 
-test("a replacement survives a power loss only with both of its syncs", () => {
+test("VirtualFiles: replacing a file is durable only if both the file and its directory are synced", () => {
   assert.deepEqual(replace({ syncsFile: true, syncsDirectory: true }), ["new"]);
   assert.deepEqual(replace({ syncsFile: true, syncsDirectory: false }), ["new", "old"]);
   assert.deepEqual(replace({ syncsFile: false, syncsDirectory: true }), ["", "n", "ne", "new"]);
 });
 
-test("a removed file may return until its own directory is synced", () => {
+test("VirtualFiles: a removed file may reappear after a crash until its parent directory is synced", () => {
   const remove = (synced: string) =>
     outcomes((files) => {
       files.remove("/d/a");
@@ -48,7 +48,7 @@ test("a removed file may return until its own directory is synced", () => {
   assert.deepEqual(remove("/d"), ["missing"]);
 });
 
-test("without a crash, random operations have the results of real files", () => {
+test("VirtualFiles behaves like the real file system for random operations without a crash", () => {
   const root = temporaryDirectory();
   const virtual = new VirtualFiles();
   virtual.makeDirectory(root);

@@ -72,7 +72,7 @@ export class ConnectionFaults {
     const peers = this.#peers;
     const { network } = peers.tcp;
     const action = random.pick(["refuses", "drops"] as const);
-    const text = `a firewall ${action} calls from ${from} to ${to.join(", ")}`;
+    const text = `a firewall ${action} connections from ${from} to ${to.join(", ")}`;
     network.timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault" }));
     peers.firewall = { from, to, action };
     for (const lane of to.flatMap((name) => peers.lanesBetween({ from, to: name }))) this.reset(lane);

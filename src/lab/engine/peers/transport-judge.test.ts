@@ -56,15 +56,15 @@ function ruleBrokenByLostAppend({ learner }: { readonly learner?: Name }): strin
   return undefined;
 }
 
-test("an append must not overtake another on a working link", () => {
+test("the transport checker reports an AppendEntries that overtakes another on a healthy link", () => {
   assert.equal(ruleBrokenByLostAppend({}), "appends keep their order");
 });
 
-// A member closes its connections to a peer with a new address, and entries may travel on those of either member.
-test("an append may be lost when the leader learns a new address of the follower", () => {
+// A member closes its connections when a peer's address changes, and entries may use either member's connections.
+test("the transport checker allows a lost AppendEntries when the follower's address changes", () => {
   assert.equal(ruleBrokenByLostAppend({ learner: "leader" }), undefined);
 });
 
-test("an append may be lost when the follower learns a new address of the leader", () => {
+test("the transport checker allows a lost AppendEntries when the leader's address changes", () => {
   assert.equal(ruleBrokenByLostAppend({ learner: "follower" }), undefined);
 });

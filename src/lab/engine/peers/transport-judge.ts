@@ -157,7 +157,7 @@ export class TransportJudge {
         if (fault !== undefined)
           this.#broken(
             "a message arrives unchanged and at most once",
-            `${self.incarnation.name} refuses one: ${fault}`,
+            `${self.incarnation.name} rejected a peer message: ${fault}`,
           );
         return fault;
       },
@@ -173,7 +173,7 @@ export class TransportJudge {
     const messages = this.#sentBetween(message);
     const sent = messages.take(message);
     if (sent === undefined || this.#clusters.get(message.from) !== receiver.clusterId) {
-      const detail = `${name} receives ${describe(message)}, which member ${message.from} of its cluster hasn't sent to it, or not that often`;
+      const detail = `${name} received a duplicated, altered or misrouted ${describe(message)} from ${message.from}`;
       return this.#broken("a message arrives unchanged and at most once", detail);
     }
     const sender = this.#running.get(message.from);
@@ -186,7 +186,7 @@ export class TransportJudge {
     if (overtaken !== undefined && !messages.hasEqual(message))
       this.#broken(
         "appends keep their order",
-        `${name} receives ${describe(message)} before ${describe(overtaken.message)}`,
+        `${name} received ${describe(message)} before ${describe(overtaken.message)}`,
       );
   }
 
@@ -205,7 +205,7 @@ export class TransportJudge {
       return caller.peer?.isOpen === true && lane?.name === "urgent" && lane.opening.length > HANDSHAKE_WRITES;
     });
     if (this.#peers.wasStopped({ from, to }, sinceMs - ATTEMPT_MS_MAX) && !isCalled) return;
-    this.#broken("only a dead peer is reported dead", `${from} reports the death of ${to}, which hasn't stopped`);
+    this.#broken("only a dead peer is reported dead", `${from} reported ${to} as dead, but ${to} is still running`);
   }
 
   #ended(dead: Endpoint | undefined): void {
@@ -268,7 +268,7 @@ export class TransportJudge {
     sender.workedMs.set(receiver.memberId, this.#nowMs);
     const link = `the link has worked since ${sinceMs.toFixed()} ms`;
     if ((activeForMs ?? 0) < this.#nowMs - sinceMs)
-      return this.#broken("a working link stays connected", `${from} has been without ${to}, although ${link}`);
+      return this.#broken("a working link stays connected", `${from} lost its connection to ${to}, although ${link}`);
     const messages = this.#sentBetween({ from: nodeIdOf(sender.memberId), to: nodeIdOf(receiver.memberId) });
     const bulkSinceMs = this.#bulkWorkingSinceMs(sender, receiver);
     const lost = messages
