@@ -1,5 +1,6 @@
-// Disks that hang or are slow. Some runs have them among their other faults, where the usual rules judge them. Others
-// end with an episode in which they are the only fault, so that the time of a hand-over can be judged.
+// Injects hung and slow disks. Some runs mix them with the other random faults, and check only the general invariants.
+// Other runs end with a scripted episode in which a bad disk is the only fault, so that the time to transfer leadership
+// can be checked.
 import type { Prng } from "../../base/index.ts";
 import type { ReplicatedMember } from "../../db/member/index.ts";
 import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
@@ -10,12 +11,15 @@ import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 import { type Waiting, wait } from "./waiting.ts";
 
-/** The shares of the runs. None has both, because a member pauses after a resignation. */
+/**
+ * The fractions of runs with the episode and with random disk faults. No run has both, because a member that has
+ * stepped down waits for a while before it does so again.
+ */
 const [EPISODE_SHARE, FAULTS_SHARE] = [1 / 5, 1 / 6];
 const SOUND: DiskCondition = { logDelayMs: 0, storeHangs: false };
 const FAULT_MS_MAX = 8000;
 const RESIGNATION_MS_MAX = 3 * SERVE_DEFAULTS.electionTimeoutMs;
-/** A disk's fault shows at its next write. The store commits once per second. */
+/** The time until the next write, which exposes a disk fault. The store commits once per second. */
 const FIRST_WRITE_MS = { log: 250, store: 1250 };
 /** Long enough for connections to recover from earlier faults. */
 const CALM_MS = 3000;
@@ -30,7 +34,7 @@ export class BadDisks {
   readonly #random: Prng;
   readonly #hasEpisode: boolean;
 
-  /** Schedules the faults. All of them end with the phase of faults. */
+  /** Schedules the random disk faults, all of which end by the end of the fault phase. */
   constructor(stage: JoinStage) {
     const { timeline, plan } = stage;
     this.#stage = stage;
@@ -42,11 +46,11 @@ export class BadDisks {
       timeline.queue.at(plan.faultsMs * Math.sqrt(this.#random.float()), () => this.#inflict());
   }
 
-  /** Call it after the recovery. Throws RuleBroken. */
+  /** Runs the episode, if this seed has one. The cluster must have recovered. Throws RuleBroken on a violation. */
   *playEpisode(): Waiting {
     const stage = this.#stage;
     const { machines, counts, peers, plan } = stage;
-    // Disks that stall at random may already have caused a resignation, and a pause follows each.
+    // Random disk stalls may already have made a leader step down, which starts a cooldown period.
     if (!this.#hasEpisode || machines.length < 3 || plan.hasStallingDisks) return;
     if (counts["runs that end with every host a voter"] === 0) return;
     while (peers.staleLanes.length > 0) yield;
@@ -95,7 +99,7 @@ export class BadDisks {
     stage.counts["episodes: a leader's bad disk"]++;
   }
 
-  /** Slower disks would cost the leader its quorum: an answer may wait for two syncs. */
+  /** Slows all disks equally. A longer delay would cost the leader its quorum, as a response may wait for two syncs. */
   *#slowAll(leader: JoinMachine): Waiting {
     const stage = this.#stage;
     const logDelayMs = this.#random.integer({ from: 100, to: 400 });
@@ -125,7 +129,7 @@ export class BadDisks {
   }
 }
 
-/** Makes a client's request, whose outcome shows in the cluster's state. */
+/** Sends a client request and ignores the result. The caller checks the cluster's state instead. */
 function act(machine: JoinMachine | undefined, request: (member: ReplicatedMember) => Promise<unknown>): void {
   const { server, member } = machine ?? {};
   if (member !== undefined) server?.incarnation.deliver(() => void request(member.served).catch(() => undefined));

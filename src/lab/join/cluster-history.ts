@@ -1,4 +1,5 @@
-// The global history of one cluster id: its committed log under Raft's invariants, and its acknowledged writes.
+// The global history of one cluster: its acknowledged writes, and its committed log, which is checked against Raft's
+// invariants.
 import { encodeText, type MemberId } from "../../base/index.ts";
 import { decodeProposal, type MemberCommand, nodeIdOf } from "../../db/replica/index.ts";
 import { type Membership, members, membershipOf } from "../../raft/index.ts";
@@ -13,15 +14,15 @@ import {
 import type { StoredIdentity } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
 
-/** "uncertain": it depends on a change of members that isn't committed. */
+/** Whether a quorum survives. It is "uncertain" if that depends on an uncommitted membership change. */
 export type QuorumState = "lives" | "lost" | "uncertain";
 
 export class ClusterHistory {
   readonly id: bigint;
   readonly invariants: RaftInvariants;
-  /** The keys of the acknowledged writes. Each put has a new one. */
+  /** The keys of the acknowledged writes. Each put uses a new key. */
   readonly acknowledged: string[] = [];
-  /** The ids that were removed at cluster version 1, which doesn't remember them. */
+  /** The members that were removed at cluster version 1, which does not record removed IDs. */
   readonly forgotten = new Set<MemberId>();
   readonly #firstMembers: readonly MemberId[];
 
@@ -70,7 +71,7 @@ export class ClusterHistory {
     return this.invariants.truth.memberships.some(({ membership }) => members(membership).includes(nodeIdOf(id)));
   }
 
-  /** The machines whose directory belongs to this cluster, and is neither marked as removed nor in doubt. */
+  /** Returns the machines that hold usable data of this cluster: neither removed nor in need of replacement. */
   holdersAmong(machines: readonly JoinMachine[]): readonly JoinMachine[] {
     return machines.filter(
       ({ directory: { identity } }) =>
@@ -78,7 +79,10 @@ export class ClusterHistory {
     );
   }
 
-  /** Whether the disks of these machines are a quorum. A seed that hasn't begun yet counts by its drawn id. */
+  /**
+   * Returns whether the disks of these machines form a quorum. An initial member that has not bootstrapped yet counts
+   * under the ID that it has generated.
+   */
   quorumOf(machines: readonly JoinMachine[]): QuorumState {
     const disks = this.holdersAmong(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
     const drawn = machines.flatMap(({ directory }) => directory.drawnId ?? []);
@@ -99,7 +103,7 @@ export class ClusterHistory {
     return [this.membership, ...pending];
   }
 
-  /** Every member that has applied the whole log holds every acknowledged write. Throws RuleBroken. */
+  /** Checks that every member that has applied the whole log has every acknowledged write. Throws RuleBroken. */
   requireWrites(machines: readonly JoinMachine[]): void {
     for (const { name, member } of this.holdersAmong(machines)) {
       const replica = member?.served.replica;

@@ -1,5 +1,6 @@
-// Copies of machines, with the cluster's secret and an address of their own. They run the shipped start, and it must
-// keep them out of the original's place. Raft's invariants don't watch them.
+// Simulates accidental copies of machines, which have the cluster secret but a different address. They run the
+// production startup code, which must prevent them from taking the original's place. Raft's invariants are not checked
+// for copies.
 import type { Prng } from "../../base/index.ts";
 import type { FoundPlace } from "../../db/member/index.ts";
 import {
@@ -34,12 +35,12 @@ export class Copies {
     this.#random = random;
   }
 
-  /** An empty machine that advertises the original's URL. */
+  /** Starts a machine with an empty disk that advertises the original's peer URL. */
   copySettings(original: JoinMachine): true {
     return this.#start({ host: this.#newHost(), original, files: new VirtualFiles(), flags: {} });
   }
 
-  /** A machine with the original's disk. Its seeds are the original's, or only itself. */
+  /** Starts a machine with a copy of the original's disk. Its --initial-cluster may list the other members or not. */
   clone(original: JoinMachine): true {
     const host = this.#newHost();
     const own = { name: original.memberName, peerUrls: [peerUrlOf(host)] };
@@ -49,7 +50,7 @@ export class Copies {
     return this.#start({ host, original, files: original.directory.files.copy(), flags });
   }
 
-  /** A staging cluster, made of all disks. */
+  /** Starts a second cluster from copies of all disks, as for a staging environment. */
   cloneAll(): true {
     const copies = this.#stage.machines.map((original) => ({ host: this.#newHost(), original }));
     const initialCluster = copies.map(({ host, original }) => ({
@@ -88,7 +89,8 @@ export class Copies {
     const { plan, peers, counts } = this.#stage;
     const broken = (rule: JoinRule, detail: string): void =>
       incarnation.fail(new RuleBroken("ghost", rule, `${host}, a copy of ${original.name}, ${detail}`));
-    // A clone may take the place of a member that is away. It is deleted then, and the operator removes its id.
+    // A clone may legitimately replace an unreachable member. The clone is then killed, and the operator removes its
+    // ID.
     const decided = ({ how }: FoundPlace): void => {
       if (how === "admitted" && flags.initialAdvertisePeerUrls === undefined)
         broken("a newcomer proves its address", "is admitted under the original's URL");

@@ -1,4 +1,5 @@
-// A host's data directory as the judges see it. The shipped start writes the files, and this only reads them.
+// The checkers' view of a host's data directory, whose files the production startup code writes. Also provides the
+// faults that corrupt or delete these files.
 import path from "node:path";
 import type { MemberId } from "../../base/index.ts";
 import { type MemberIdentity, readDrawnId, readIdentity } from "../../server/start/index.ts";
@@ -6,28 +7,28 @@ import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
 import type { Step } from "./situations.ts";
 import type { WatchedDisk } from "./watched-disk.ts";
 
-/** An identity that a directory has had, with observations that the process never reads. */
+/** A member identity that was found in a directory, plus checker state that the server never sees. */
 export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memberId" | "firstMembers"> {
   readonly sinceMs: number;
   isRemoved: boolean;
   hasForked?: boolean;
   epoch: bigint | undefined;
-  /** Why its member must be replaced. It counts as a lost disk from then on. */
+  /** Why the member must be replaced. Once this is set, its disk counts as lost. */
   doubt: Doubt | undefined;
-  /** Set for an older volume: the term of the leader that knows what it has acknowledged. */
+  /** Set if the volume was rolled back: the term of the leader that remembers the member's lost acknowledgements. */
   knownInTerm: number | undefined;
-  /** All voters have moved, and it has no new epoch yet. */
+  /** True if all voters have changed their addresses, and this member has not yet written a new epoch. */
   leavesEpoch: boolean;
-  /** Undefined until a member has started under it. */
+  /** Undefined until a member has started with this identity. */
   disk: WatchedDisk | undefined;
-  /** The kinds of message that it has sent at least once. */
+  /** The kinds of message that the member has sent at least once. */
   readonly firsts: Set<Step>;
 }
 
-/** "unfit": its identity says that it must be replaced. */
+/** A reason to replace a member. "unfit" means that its identity file is marked for replacement. */
 type Doubt = "damaged" | "moved" | "rolled back" | "unfit";
 
-/** The paths that each partial loss takes. "data" leaves only files that mean nothing without an identity. */
+/** The paths that each kind of partial data loss deletes. After "data", no meaningful files remain. */
 const LOST_PATHS = {
   log: [DATA_LAYOUT.wal],
   identity: [DATA_LAYOUT.identity],
@@ -40,19 +41,19 @@ const UNREADABLE = "{";
 
 export type PartialLoss = keyof typeof LOST_PATHS;
 
-/** A loss of the identity replaces this object. */
+/** A data directory under observation. If the identity file is lost, the machine gets a new instance. */
 export class WatchedDirectory {
   files: VirtualFiles;
-  /** It holds a part of a member's data. No member may start on it, so it counts as empty. */
+  /** True if data remains but the identity file is gone. No member may start here, so the directory counts as empty. */
   readonly lacksIdentity: boolean;
-  /** Its identity is unreadable. Like any data, it forbids a new cluster. */
+  /** True if the identity file is corrupt. Like any existing data, that prevents bootstrapping a new cluster. */
   isUnreadable = false;
-  /** It belongs to a cluster or an epoch that a mistake has begun. No judge watches that. */
+  /** True if the directory belongs to a cluster or epoch that an operator error created, which is not checked. */
   isForeign = false;
-  /** The id under which it may become a first member. */
+  /** The randomly generated ID with which this host may become an initial member. */
   drawnId: MemberId | undefined;
   identity: StoredIdentity | undefined;
-  /** A power loss may take an identity that wasn't synced, or bring back one that was being moved aside. */
+  /** Every identity seen so far. A power loss can drop an unsynced identity, or undo a directory's quarantine. */
   readonly #identities: StoredIdentity[] = [];
 
   constructor(files = new VirtualFiles(), { lacksIdentity = false } = {}) {
@@ -61,8 +62,8 @@ export class WatchedDirectory {
   }
 
   /**
-   * Reads the files again. Returns the identity if it is new. Throws ServerConfigError if a file is damaged.
-   * `isForeign` judges an identity.
+   * Rereads the files, and returns the identity if it is new. Throws ServerConfigError if a file is corrupt.
+   * `isForeign` decides whether an identity belongs to an unchecked cluster.
    */
   refresh(nowMs: number, isForeign: (found: MemberIdentity) => boolean): StoredIdentity | undefined {
     const { files } = this;
@@ -80,7 +81,7 @@ export class WatchedDirectory {
       this.identity.hasForked = found.forked === true;
       this.identity.leavesEpoch &&= epoch === this.identity.epoch;
       this.identity.epoch = epoch;
-      // A power loss may take the mark.
+      // A power loss may undo the `unfit` flag.
       if (unfit !== undefined) this.identity.doubt = "unfit";
       else if (this.identity.doubt === "unfit")
         this.identity.doubt = this.identity.knownInTerm === undefined ? undefined : "rolled back";
@@ -114,7 +115,7 @@ export class WatchedDirectory {
     if (this.identity !== undefined) this.identity.knownInTerm = knownInTerm;
   }
 
-  /** The operator allows further repairs. */
+  /** Resets the repair budget, as an operator would. */
   forgetRepairs(): void {
     if (!this.files.exists(DATA_LAYOUT.repairs)) return;
     this.files.remove(DATA_LAYOUT.repairs);
@@ -128,7 +129,7 @@ export class WatchedDirectory {
     return Object.assign(new WatchedDirectory(this.files), { isUnreadable: true });
   }
 
-  /** Deletes a part of the data of a member that has run, and returns what is left. */
+  /** Deletes part of a member's data, and returns the resulting directory. */
   without(loss: PartialLoss): WatchedDirectory {
     for (const lost of LOST_PATHS[loss]) this.files.remove(lost);
     this.files.sync(DATA_LAYOUT.member);

@@ -1,15 +1,16 @@
-// The phase after the faults, and its rules: with a quorum every host becomes a voter, and without one nothing changes.
+// Checks the recovery phase after the faults. If a quorum survives, every host must become a voter. Otherwise, nothing
+// may be committed.
 import { nodeIdOf } from "../../db/replica/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import type { ClusterHistory } from "./cluster-history.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
-/** A request to join may have been lost just before the healing, and its timeout takes half of this. */
+/** The recovery timeout. Half of it covers the timeout of a join request that was lost just before the faults ended. */
 const RECOVERY_MS_MAX = 60_000;
-/** Acknowledgements of a lost disk may still arrive, and complete a quorum with those of a member that reconnects. */
+/** How long acknowledgements from a wiped member may still be in flight, and so complete a quorum. */
 const IN_FLIGHT_MS = 2000;
-/** For how long a run is watched that can't recover. Longer than a seed listens, and than an election. */
+/** How long to observe a cluster that cannot recover. Longer than the wait before a bootstrap, and than an election. */
 const WATCHED_MS = 5000;
 
 type Prospect = "recovers" | "no quorum" | "uncertain quorum" | "two clusters" | "forgotten member";
@@ -30,7 +31,7 @@ class Ending {
     this.#healedMs = stage.nowMs;
   }
 
-  /** Call it at short intervals. Returns whether the run is over, and throws RuleBroken. */
+  /** Returns whether the recovery phase is over. Must be polled frequently. Throws RuleBroken on a violation. */
   isReached(): boolean {
     const { judge, machines, counts, nowMs } = this.#stage;
     const living = judge.clusters.filter((cluster) => cluster.holdersAmong(machines).length > 0);
@@ -54,7 +55,7 @@ class Ending {
           "a cluster commits without a quorum of disks",
         );
       if (forMs < WATCHED_MS) return false;
-      // The judge named the exclusion of a second cluster when that began.
+      // For "two clusters", the exclusion was already recorded when the second cluster was bootstrapped.
       if (prospect === "forgotten member") judge.exclude("excluded: a member removed before all seeds have connected");
       else if (prospect !== "two clusters") judge.exclude("excluded: a majority of the voters wiped");
     }
@@ -62,7 +63,7 @@ class Ending {
     return true;
   }
 
-  /** A connection that a fault has silenced outlasts the healing. */
+  /** Returns when the last network fault ended. A black-holed connection can outlast the fault phase. */
   #calmSinceMs(): number {
     const { machines, network, peers, nowMs } = this.#stage;
     if (peers.staleLanes.length > 0) return nowMs;
@@ -74,7 +75,7 @@ class Ending {
     const { machines, plan } = this.#stage;
     if (!plan.isAuto) return "recovers"; // at most one disk of three is lost
     if (second !== undefined) return "two clusters";
-    // The data of a removed member forbids a new cluster, like any other.
+    // Any remaining data prevents a new bootstrap, even that of a removed member.
     if (cluster === undefined)
       return machines.some(({ directory }) => directory.identity || directory.isUnreadable) ? "no quorum" : "recovers";
     const quorum = cluster.quorumOf(machines);
@@ -83,7 +84,7 @@ class Ending {
     return ids.some((id) => cluster.forgotten.has(id)) ? "forgotten member" : "recovers";
   }
 
-  /** What the recovery still lacks, in words. */
+  /** Describes why the cluster has not recovered yet, or returns undefined if it has. */
   #obstacleIn(cluster: ClusterHistory | undefined): string | undefined {
     const { machines, writes } = this.#stage;
     if (cluster === undefined) return "there is no cluster";

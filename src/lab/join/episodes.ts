@@ -1,5 +1,6 @@
-// The episodes of a cluster without `auto`, after it has recovered from its first faults. Each is a long situation that
-// short random faults hardly ever build. Its victims, order and durations are drawn, and the usual rules judge it.
+// Scripted fault scenarios (episodes) for a cluster without --initial-cluster-state=auto. They run after the cluster
+// has recovered from the random faults, and cover long sequences that short random faults rarely produce. Their
+// targets, order and durations are random, and the general invariants apply.
 
 import type { MemberId, Prng } from "../../base/index.ts";
 import { type MemberCommand, nodeIdOf } from "../../db/replica/index.ts";
@@ -16,8 +17,8 @@ import { expect, type Waiting, wait } from "./waiting.ts";
 
 const OUTAGE_MS_MAX = 3000;
 /**
- * After this time without a fault, the rules for working links apply. And no power loss takes a member's publication
- * from a store any more, by which its peers recognize a lost disk.
+ * The fault-free time before each episode. After this time, the transport rules for working links apply, and every
+ * store has durably recorded each member's published attributes, which peers use to detect a lost disk.
  */
 const CALM_MS = 3000;
 /** Longer than every timeout of a connection. */
@@ -44,7 +45,7 @@ const EPISODES = [
 ];
 const EPISODES_PER_RUN = 3;
 
-/** Throws RuleBroken. */
+/** Runs a random selection of episodes. Throws RuleBroken on a violation. */
 export function* playEpisodes(stage: JoinStage): Waiting {
   const random = stage.timeline.random("episodes");
   const possible = EPISODES.filter(({ hostsMin }) => stage.machines.length >= hostsMin);
@@ -59,7 +60,7 @@ export function* playEpisodes(stage: JoinStage): Waiting {
   }
 }
 
-/** Faults of the connections between two members, of which one may be unable to call the other. */
+/** Injects connection faults between two members, sometimes with a firewall that blocks one direction. */
 function* troubleLink({ stage, random, victim, other }: Scene): Waiting {
   const { connectionFaults, counts } = stage;
   const [from = "", to = ""] = random.shuffle([victim.name, other.name]);
@@ -86,7 +87,7 @@ function* partitionForLong({ stage, random, victim: { name } }: Scene): Waiting 
   stage.counts["episodes: a long partition"]++;
 }
 
-/** `keelson member update`, and later a crash of that member. */
+/** Changes a member's peer URLs as `keelson member update` does, and later crashes that member. */
 function* changeAddress({ stage, random, victim }: Scene): Waiting {
   const { working, closed } = aliasUrls(victim.name);
   const peerUrls = random.pick([[working], [closed, working], [working, closed]]);
@@ -111,7 +112,10 @@ function* restartWithOtherSecret({ stage, random, victim, other }: Scene): Waiti
   stage.counts["episodes: another secret"]++;
 }
 
-/** An empty majority would begin a new cluster if it heard nothing. So the others crash only if it is no majority. */
+/**
+ * Starts some members with empty volumes. An empty majority that reaches no other member would bootstrap a new cluster,
+ * so the other members crash only if the empty members are not a majority.
+ */
 function* startWithoutVolumes({ stage, random }: Scene): Waiting {
   const { machines, timeline } = stage;
   const empty = random.shuffle(machines).slice(random.integer({ from: 1, to: machines.length - 1 }));
@@ -129,7 +133,7 @@ function* startWithoutVolumes({ stage, random }: Scene): Waiting {
   stage.counts["episodes: missing volumes"]++;
 }
 
-/** A member returns to a leader that joined while it was away. It may be unable to call any of its peers. */
+/** Restarts a member under a leader that joined during its downtime. A firewall may block its outgoing connections. */
 function* replaceDuringAbsence({ stage, random, victim: absent, other: replaced }: Scene): Waiting {
   const restart = absent.crash("away", random);
   yield* remove(stage, replaced, memberIdOn(replaced));
@@ -152,7 +156,7 @@ function* replaceDuringAbsence({ stage, random, victim: absent, other: replaced 
   stage.counts["episodes: a replacement during an absence"]++;
 }
 
-/** A member loses its disk. The operator makes the usual mistakes, and the start must refuse each of them. */
+/** Replaces a member with a lost disk manually. The operator first makes common mistakes, which startup must reject. */
 function* replaceByHand({ stage, random, victim }: Scene): Waiting {
   const { machines, timeline, counts } = stage;
   const id = memberIdOn(victim);
@@ -162,7 +166,7 @@ function* replaceByHand({ stage, random, victim }: Scene): Waiting {
     if (victim.directory.identity?.isRemoved) yield* refusal(stage, victim);
   }
 
-  // The others may be down when it returns: their silence proves nothing.
+  // The other members may be down when the victim restarts, so it must not conclude that the cluster is new.
   for (const machine of machines.filter((each) => each === victim || random.chance(0.5)))
     timeline.queue.after(random.float() * OUTAGE_MS_MAX, machine.crash("crash", random));
   victim.directory = new WatchedDirectory();
@@ -207,7 +211,7 @@ function* refusal(stage: JoinStage, ...machines: readonly JoinMachine[]): Waitin
     yield* until(stage, `${machine.name} refuses to start`, () => stage.haveRefused.has(machine));
 }
 
-/** Repeats the command until Raft's configuration shows it. */
+/** Retries a membership change until it appears in the committed Raft configuration. */
 function* change(stage: JoinStage, about: JoinMachine, command: MemberCommand & { id: MemberId }): Waiting {
   const isListed = (): boolean =>
     stage.judge.clusters.some(({ membership }) => members(membership).includes(nodeIdOf(command.id)));

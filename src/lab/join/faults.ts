@@ -1,4 +1,5 @@
-// The faults of a run: first starts, faults at drawn times, faults aimed at steps, and the operator's changes.
+// Injects the faults of a `join` run: staggered first starts, faults at random times, faults triggered by specific
+// protocol steps, and manual membership changes. In this file, a "seed" is a member listed in --initial-cluster.
 
 import type { MemberId, Prng } from "../../base/index.ts";
 import type { Incarnation, VirtualConfig } from "../engine/index.ts";
@@ -12,15 +13,15 @@ import type { Step } from "./situations.ts";
 import type { JoinStage } from "./stage.ts";
 
 const AIMED_FAULTS_MAX = 4;
-/** An outage lasts up to one of these. The longest outlasts a silent connection. */
+/** Each outage picks one of these maximum durations. The longest exceeds the timeout of a silent connection. */
 const OUTAGE_MS_MAX = [20, 300, 2000, 8000];
-/** Few clusters have connections earlier. */
+/** The delay before connection faults start. Few clusters have formed before then. */
 const FORMING_MS = 5000;
 const MOVING_CRASH_CHANCE = 0.08;
 const SHORT_OUTAGE_MS_MAX = 300;
 /** Short, so that the repair begins while other faults still happen. */
 const INCIDENT_OUTAGE_MS_MAX = 1000;
-/** The next step follows within the same turn, so a fault after one of these must not wait for its own event. */
+/** These steps are followed synchronously by the next step, so a fault must be injected immediately. */
 const SYNCHRONOUS_STEPS: readonly Step[] = ["deciding", "moving aside", "writing the identity", "answering a newcomer"];
 
 export class JoinFaults {
@@ -54,7 +55,7 @@ export class JoinFaults {
     stage.passed = (machine, step) => this.#aimAt(machine, step);
   }
 
-  /** Ends all faults. A newcomer with an outdated list of seeds restarts, as in a rolling update. */
+  /** Ends all faults. A joining host with an outdated --initial-cluster is restarted, as in a rolling update. */
   heal(): void {
     const stage = this.#stage;
     this.#isHealed = true;
@@ -109,8 +110,8 @@ export class JoinFaults {
   }
 
   /**
-   * The fault hits the machine that has passed the step, a newcomer or the leader, before any of them takes the next
-   * one.
+   * May inject a fault between `step` and the next step. The target is the machine that completed the step, a joining
+   * host, or the leader.
    */
   #aimAt(machine: JoinMachine, step: Step): void {
     const { plan, counts, machines } = this.#stage;
@@ -134,7 +135,7 @@ export class JoinFaults {
     else this.#after(0, strike);
   }
 
-  /** Repairs and forcing are rare, so a crash is likelier there. */
+  /** May crash a machine between two file operations. Repairs and forced starts are rare, so they crash more often. */
   #crashBetweenWrites(machine: JoinMachine): void {
     const { plan, counts } = this.#stage;
     const { identity, isUnreadable } = machine.directory;
@@ -155,7 +156,8 @@ export class JoinFaults {
   }
 
   /**
-   * The machine ends with its process. If it returns at another address, as a pod does, it resets no old connection.
+   * Makes the whole machine disappear without closing its connections. Usually it then behaves like a pod that returns
+   * with a new IP address, so the old connections are never reset.
    */
   #vanish(incarnation: Incarnation, downMs: number): void {
     const { counts, network, peers, transportJudge } = this.#stage;
@@ -172,13 +174,16 @@ export class JoinFaults {
     }
   }
 
-  /** Only crashes the machine if the cluster can't spare its disk. */
+  /** Wipes the machine's disk if the cluster can survive that, and otherwise only crashes the machine. */
   #wipe(machine: JoinMachine): void {
     if (this.#canSpare(machine)) this.#loseDisk(machine, this.#drawOutageMs());
     else this.#crash(machine);
   }
 
-  /** Sometimes the other hosts are cut off meanwhile, and one of them loses its disk when there may be two clusters. */
+  /**
+   * Wipes all initial members. Sometimes they are also partitioned from the other hosts, and another disk is wiped at a
+   * time when two clusters may exist.
+   */
   #wipeSeeds(): void {
     const { machines, counts } = this.#stage;
     const wiped = this.#stage.initialPeers();
@@ -235,7 +240,7 @@ export class JoinFaults {
     });
   }
 
-  /** `keelson member remove`, often of a member that has just crashed or lost its links. */
+  /** Simulates `keelson member remove`, often for a member that has just crashed or been isolated. */
   #remove(machine: JoinMachine): void {
     const { judge, counts } = this.#stage;
     const id = machine.directory.identity?.memberId ?? machine.directory.drawnId;
@@ -248,7 +253,7 @@ export class JoinFaults {
     this.#stage.operate({ type: "member-remove", id, by: "cluster" }, machine, () => counts[situation]++);
   }
 
-  /** `keelson member add`, for a host without an identity. */
+  /** Simulates `keelson member add` for a host without an identity. */
   #add(): void {
     const empty = this.#stage.machines.filter(
       ({ directory, mistake }) => directory.identity === undefined && mistake === undefined,
@@ -263,7 +268,8 @@ export class JoinFaults {
   }
 
   /**
-   * A request to replace a running member. It passes the proof of its address, as a late duplicate of its own would.
+   * Sends a request to replace a running member, as if from a duplicate process (a "twin"). The request passes address
+   * verification, just as a delayed duplicate of the member's own request would.
    */
   #sendTwin(machine: JoinMachine): void {
     const { judge, counts } = this.#stage;
@@ -293,14 +299,14 @@ export class JoinFaults {
     return this.#random.float() * this.#random.pick(OUTAGE_MS_MAX);
   }
 
-  /** Does nothing after the healing. */
+  /** Runs `act` after `ms`, unless `heal` has been called by then. */
   #after(ms: number, act: () => void): void {
     this.#stage.timeline.queue.after(ms, () => {
       if (!this.#isHealed) act();
     });
   }
 
-  /** Ends a fault after `ms`, or at the healing. */
+  /** Ends a fault after `ms`, or when `heal` is called, whichever comes first. */
   #endAfter(ms: number, end: () => void): void {
     const once = (): void => {
       if (this.#endings.delete(once)) end();

@@ -1,6 +1,6 @@
-// The incidents of a cluster that runs without an operator: damaged, older and moved disks, copies, and mistakes. They
-// happen among the other faults. Each waits until the cluster could survive it, because some rules need a sound
-// majority.
+// Injects operational incidents into an unattended cluster: corrupt, rolled-back and moved disks, cloned machines, and
+// operator errors. They overlap with the other faults. Each incident is postponed until the cluster can survive it,
+// because some rules require a healthy majority.
 import type { Prng } from "../../base/index.ts";
 import { JOIN_VERSION } from "../../db/join/index.ts";
 import { nodeIdOf } from "../../db/replica/index.ts";
@@ -16,13 +16,13 @@ const RETRY_MS = 300;
 const SNAPSHOT_AGE_MS = 800;
 const FOREIGN_MS_MAX = 6000;
 
-/** The other faults, as far as incidents use them. */
+/** The operations of JoinFaults that incidents use. */
 export interface FaultTools {
-  /** Keeps the machine down for a drawn time. */
+  /** Crashes the machine, and keeps it down for a random time. */
   crash(machine: JoinMachine, why: string): void;
-  /** Whether the other disks are a quorum. */
+  /** Returns whether the other machines' disks form a quorum. */
   canSpare(machine: JoinMachine): boolean;
-  /** Does nothing after the healing. */
+  /** Runs `act` after `ms`, unless the fault phase has ended. */
   after(ms: number, act: () => void): void;
 }
 
@@ -40,7 +40,7 @@ export class Incidents {
     for (const { atMs, kind } of stage.plan.incidents) tools.after(atMs, () => this.#attempt(kind));
   }
 
-  /** Ends the copies, and takes back the operator's wrong flags. */
+  /** Stops all cloned machines, and corrects the operator's wrong flags. */
   heal(): void {
     this.#copies.end();
     for (const machine of this.#stage.machines) this.#correctFlags(machine);
@@ -55,7 +55,7 @@ export class Incidents {
     this.#stage.annotate(`${kind}: ${victim.name}`);
   }
 
-  /** False: it can't happen now. */
+  /** Injects an incident. Returns false if its preconditions are not met yet. */
   #inflict(kind: IncidentKind, victim: JoinMachine): boolean {
     switch (kind) {
       case "copied settings":
@@ -77,7 +77,7 @@ export class Incidents {
     }
   }
 
-  /** After these, the victim's directory no longer counts for its cluster. */
+  /** Injects one of the incidents that make the victim's data directory unusable for its cluster. */
   #takeDisk(kind: IncidentKind, victim: JoinMachine): boolean {
     const { directory } = victim;
     this.#tools.crash(victim, kind);
@@ -96,7 +96,7 @@ export class Incidents {
     return true;
   }
 
-  /** The machine's next process has an empty disk, and other flags. */
+  /** Changes the flags with which a wiped machine restarts. */
   #reuse(kind: IncidentKind, victim: JoinMachine): void {
     if (kind === "a replaced machine") {
       victim.move();
@@ -109,7 +109,7 @@ export class Incidents {
     }
   }
 
-  /** The directory counts as lost at once, although the flag may be refused. */
+  /** Restarts with --force-new-cluster. The disk counts as lost immediately, even if the server rejects the flag. */
   #force(victim: JoinMachine): boolean {
     this.#tools.crash(victim, "--force-new-cluster");
     victim.mistake = { type: "force", despiteLeader: this.#random.chance(0.5) };
@@ -132,7 +132,7 @@ export class Incidents {
     return true;
   }
 
-  /** One at a time, and in a cluster whose other voters are a majority. */
+  /** Raises a CORRUPT alarm, at most once per run, and only if the other voters form a majority. */
   #raiseAlarm(victim: JoinMachine): boolean {
     const leader = this.#stage.leaderOf()?.member?.served;
     const memberId = victim.member?.served.memberId;
@@ -143,7 +143,7 @@ export class Incidents {
     return true;
   }
 
-  /** Takes a snapshot of the volume, and restores it as soon as a leader knows better. */
+  /** Snapshots the volume, and rolls it back once the leader has seen the member acknowledge newer entries. */
   #snapshot(victim: JoinMachine): boolean {
     const { directory, member } = victim;
     const { identity } = directory;
@@ -163,7 +163,7 @@ export class Incidents {
     return true;
   }
 
-  /** Every host is a ready voter, no other member is listed, and nothing is about to change that. */
+  /** Returns whether every host is a ready voter, no other member is listed, and no membership change is pending. */
   #isWhole(): boolean {
     const { machines, judge, counts } = this.#stage;
     const [cluster, second] = judge.clusters;

@@ -1,4 +1,5 @@
-// The safety rules of joining, judged from outside. Each method throws RuleBroken, or notes the exclusion that applies.
+// Checks the safety rules of bootstrapping and joining, with a global view of all hosts. Each check throws RuleBroken,
+// or records an exclusion: a documented situation in which the rule does not apply.
 import type { MemberId } from "../../base/index.ts";
 import type { EmptyReport, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import { type FoundPlace, idText } from "../../db/member/index.ts";
@@ -14,9 +15,9 @@ import type { JoinMachine } from "./machine.ts";
 import type { Exclusion, JoinCounts } from "./situations.ts";
 import { STRANGER } from "./stranger.ts";
 
-/** The timeout of a question or an announcement. */
+/** The timeout of a discovery request or an announcement. */
 const REQUEST_MS_MAX = 2000;
-/** The age of the answers on which a seed decides, with the time to write its identity. */
+/** The maximum age of the responses behind a bootstrap decision, including the time to write the identity file. */
 const ROUND_MS_MAX = REQUEST_MS_MAX + 200;
 /** A member that runs on a working link for this long has announced itself, with a wide margin. */
 const ANNOUNCED_MS = 1000;
@@ -31,12 +32,13 @@ interface JudgeParts {
 }
 
 export class JoinJudge {
-  /** In the order in which they began. */
+  /** All clusters, in the order in which they were bootstrapped. */
   readonly clusters: ClusterHistory[] = [];
   /** The ids that the operator has asked to remove. */
   readonly removedByHand = new Set<MemberId>();
   /**
-   * By id: the requests of twins, which are second processes with the URL or the data of a member that has its disk.
+   * Replacement requests from "twins", by member ID. A twin is a second process with the URL or the data of a member
+   * whose disk still exists.
    */
   readonly #twins = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
   readonly #parts: JudgeParts;
@@ -46,7 +48,7 @@ export class JoinJudge {
   readonly #reports: EmptyReport[] = [];
   /** The commit index of each cluster when a machine's latest process began. */
   readonly #committedAtBoot = new Map<JoinMachine, ReadonlyMap<ClusterHistory, number>>();
-  /** That index, for the process that wrote an identity. */
+  /** For each identity, the cluster's commit index when the process that wrote the identity started. */
   readonly #missedEntries = new Map<StoredIdentity, number>();
 
   constructor(parts: JudgeParts) {
@@ -62,7 +64,7 @@ export class JoinJudge {
     this.#parts.counts["runs with an exclusion"] = 1;
   }
 
-  /** Another process than its member asks `leader` to replace this id. */
+  /** Records that a process other than member `id` has asked `leader` to replace that member. */
   noteTwin(id: MemberId, leader: VirtualServer): void {
     this.#twins.set(id, [...(this.#twins.get(id) ?? []), { atMs: this.#parts.timeline.queue.now, leader }]);
   }
@@ -71,12 +73,12 @@ export class JoinJudge {
     this.#committedAtBoot.set(machine, new Map(this.clusters.map((cluster) => [cluster, cluster.commitIndex])));
   }
 
-  /** An empty host has seen other ids than in its last round. */
+  /** Called when an empty host reports a different set of member IDs than in its previous discovery round. */
   confirmed(report: EmptyReport): void {
     this.#reports.push(report);
   }
 
-  /** A machine has decided to begin a cluster. */
+  /** Checks a decision to bootstrap: all initial members must have reported the same set of IDs. */
   begins({ name }: JoinMachine, { memberId, firstMembers }: FoundPlace): void {
     const ids = firstMembers.map(({ id }) => id);
     const agreeing = this.#reports.filter(
@@ -87,13 +89,13 @@ export class JoinJudge {
       broken("all first members agree on their ids", `${name} begins with ids that ${idText(unaware)} has never seen`);
   }
 
-  /** A machine with the flags of another cluster has found its place. */
+  /** Checks that a machine configured for another cluster bootstraps that cluster instead of joining this one. */
   decidedElsewhere({ name }: JoinMachine, { how, clusterId }: FoundPlace): void {
     if (how !== "begin")
       broken("clusters never mix", `${name} has another name or token, but joins ${idText(clusterId)}`);
   }
 
-  /** A directory's identity has been read. */
+  /** Checks that a directory is marked as removed only if its cluster has removed the member. */
   requireTrueRemoval({ name, directory: { identity } }: JoinMachine): void {
     const cluster = this.clusterOf(identity?.clusterId);
     if (
@@ -104,19 +106,19 @@ export class JoinJudge {
       broken("only its own cluster removes a member", `${name} gives up its data, although its cluster lists it`);
   }
 
-  /** No watched cluster loses committed entries, so none of its members may find a fork. */
+  /** Checks that no member reports a diverged log, since a checked cluster never loses committed entries. */
   requireNoFork({ name, directory: { identity } }: JoinMachine): void {
     if (identity?.hasForked && identity.knownInTerm === undefined)
       broken("only a fork stops a member for good", `${name} claims that its log has forked`);
   }
 
-  /** A machine has written an identity. */
+  /** Checks and records an identity that a machine has just written. */
   identified(machine: JoinMachine, identity: StoredIdentity): void {
     const { name, directory } = machine;
     const { clusterId, memberId } = identity;
     const member = `member ${idText(memberId)}`;
     const earlier = this.#takenIds.get(memberId);
-    // Stricter than "no vote or acknowledgement under an old id", and broken before either is sent.
+    // This is stricter than forbidding votes and acknowledgements under a reused ID, and fails earlier.
     if (earlier !== undefined && earlier.directory !== directory)
       broken("an id belongs to one disk", `${name} becomes ${member}, as an earlier disk of ${earlier.name} did`);
     this.#takenIds.set(memberId, { name, directory });
@@ -126,7 +128,7 @@ export class JoinJudge {
     this.#missedEntries.set(identity, this.#committedAtBoot.get(machine)?.get(cluster) ?? 0);
   }
 
-  /** A member is about to start. Returns its identity on disk, and its cluster. */
+  /** Checks that a member may start. Returns its stored identity and its cluster. */
   starts(
     { name, directory }: JoinMachine,
     { clusterId, memberId }: MemberIdentity,
@@ -149,26 +151,26 @@ export class JoinJudge {
     return { identity, cluster };
   }
 
-  /** The machine serves clients, so it must have the entries that were committed before it looked for its cluster. */
+  /** Checks that a machine that serves clients has all entries that were committed before it started to join. */
   requireCaughtUp({ name, member, directory: { identity } }: JoinMachine): void {
     const missed = (identity && this.#missedEntries.get(identity)) ?? 0;
     if (member !== undefined && member.served.replica.lastIndex < missed)
       broken("a newcomer catches up before it serves", `${name} serves clients, but lacks entry ${missed}`);
   }
 
-  /** The machine's directory had a drawn id before its last change. */
+  /** Checks that a directory that had a generated member ID still has either that ID or an identity file. */
   requireId({ name, directory: { drawnId, identity } }: JoinMachine): void {
     if (drawnId === undefined && identity === undefined)
       broken("a directory keeps its id", `${name} has deleted its drawn id, but has no identity`);
   }
 
-  /** A machine sends an HTTP response. Peers that find a blank majority begin a cluster. */
+  /** Checks that a member with data never reports being empty, which could make peers bootstrap a new cluster. */
   answered({ name, directory }: JoinMachine, response: Buffer): void {
     if (directory.identity?.firsts.has("a first acknowledgement") && response.includes('"isBlank":true'))
       broken("a member with data never calls itself blank", `${name} does, although it has acknowledged entries`);
   }
 
-  /** Lets a member handle a request. It must not admit a newcomer if its quorum was lost when the request arrived. */
+  /** Runs a join request handler, and checks that it admits no member if the quorum was already lost. */
   async admit(
     { name, directory, server }: JoinMachine,
     request: JoinRequest,
@@ -185,8 +187,8 @@ export class JoinJudge {
   }
 
   /**
-   * Only a lost disk excuses a lost quorum, so each voter must have had one. `addedByHand` are exempt: at cluster
-   * version 1 they vote at once.
+   * Checks that every voter has started at least once, so that only a lost disk can cost the quorum. Manually added
+   * members are exempt, because at cluster version 1 they become voters immediately.
    */
   requireVotersStarted(cluster: ClusterHistory): void {
     const { addedByHand } = this.#parts;
@@ -212,7 +214,7 @@ export class JoinJudge {
     return cluster;
   }
 
-  /** `founder` may begin a second cluster only if it can't know that `rival` has the first. */
+  /** Checks that `founder`, which bootstraps a second cluster, could not know that `rival` belongs to the first. */
   #requireOutOfReach(founder: JoinMachine, rival: JoinMachine): void {
     const { timeline, peers } = this.#parts;
     const { now } = timeline.queue;
@@ -238,8 +240,8 @@ export class JoinJudge {
   }
 
   /**
-   * A join may remove a member that has its disk only at a twin's request, and only while the leader has no connection
-   * to it.
+   * Checks a committed removal. A join may remove a member whose disk still exists only at a twin's request, and only
+   * while the leader has no connection to that member.
    */
   #removed(id: MemberId): void {
     const { machines, timeline } = this.#parts;

@@ -1,5 +1,5 @@
-// The last episode of a run: a fault that hits one member or several at once, in a cluster that has recovered from all
-// others. It is the only fault then, so its rules can say exactly what must happen.
+// Runs the final scripted scenario (episode) of a run, which affects one or more members of a fully recovered cluster.
+// Because no other fault is active, the episode can check for an exact outcome.
 import { JOIN_VERSION } from "../../db/join/index.ts";
 import { mountLogsLate, mountLogTooLate, mountVolumesLate } from "./late-mounts.ts";
 import { damageBeyondBudget, damageWithoutRoom, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
@@ -24,7 +24,7 @@ const EPISODES: Readonly<Record<EpisodeKind, { play(scene: Scene): Waiting; host
   "removed machines return": { play: returnAfterRemoval, hostsMin: 4 },
 };
 
-/** Throws RuleBroken. */
+/** Runs the planned episode if its preconditions are met. Throws RuleBroken on a violation. */
 export function* playLastEpisode(stage: JoinStage): Waiting {
   const { plan, machines, counts, peers, timeline } = stage;
   const kind = plan.lastEpisode;

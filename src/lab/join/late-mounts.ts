@@ -9,12 +9,15 @@ import { expect, type Waiting, wait } from "./waiting.ts";
 
 const RULE = "a late disk costs no data";
 const LATE_MS_MAX = 6000;
-/** Less than a seed listens. Empty seeds that all run for longer begin a cluster, as if every disk were wiped. */
+/**
+ * Shorter than the wait before a bootstrap. If all initial members ran with empty directories for longer, they would
+ * bootstrap a new cluster, as if every disk had been wiped.
+ */
 const LAST_LATE_MS_MAX = 2500;
-/** The member waits this long for the disk of its log. */
+/** How long a member waits for its WAL disk to be mounted. */
 const MOUNT_MS = 30_000;
 
-/** The data volumes of some machines, or of all. One seed boots only when the others have theirs. */
+/** Mounts some or all data volumes late. The first host boots only after the other volumes have been mounted. */
 export function* mountVolumesLate(scene: Scene): Waiting {
   const { stage, random } = scene;
   const victims = drawVictims(scene);
@@ -28,7 +31,7 @@ export function* mountVolumesLate(scene: Scene): Waiting {
     for (const { machine, start, mount } of group) {
       start();
       stage.timeline.queue.after(random.float() * lateMsMax, () => {
-        // No member can take back what it has done on the bare mount point, so its volume comes with the next boot.
+        // If the member has already written an identity to the bare mount point, mount the volume during a reboot.
         const reboot = identityOn(machine) && machine.crash("reboot", random);
         if (reboot === undefined) stage.counts["volumes mounted under a waiting member"]++;
         mount();
@@ -62,8 +65,10 @@ function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Wait
 }
 
 /**
- * The members are replaced. At their next start, the logs of their former ids cover the new ones, and they are replaced
- * again. At a third start the disks are late once more, and the logs on the mount points must not be taken for theirs.
+ * Leaves the WAL disks unmounted beyond the timeout, over three starts:
+ * 1. The members time out and are replaced. They write their new WALs to the bare mount points.
+ * 2. The disks are mounted, so the old WALs hide the new WALs, and the members are replaced again.
+ * 3. The disks are late again. The members must not mistake the WALs on the mount points for their own.
  */
 export function* mountLogTooLate(scene: Scene): Waiting {
   const { stage, random } = scene;
@@ -95,7 +100,7 @@ function unmountLog(scene: Scene, machine: JoinMachine): ReturnType<typeof unmou
   return unmount(scene, machine, DATA_LAYOUT.wal);
 }
 
-/** Crashes the machine. It stays down until `start` is called. */
+/** Crashes the machine and unmounts `directory`. The machine stays down until `start` is called. */
 function unmount({ stage, random }: Scene, machine: JoinMachine, directory: string): { start(): void; mount(): void } {
   const start = machine.crash("power failure", random);
   const mount = machine.directory.files.unmount(directory);

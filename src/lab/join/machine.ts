@@ -1,4 +1,4 @@
-// One host over all its processes and data directories, with the supervisor that restarts its server.
+// A simulated host. It persists across server restarts and disk wipes, and restarts its server like a supervisor.
 
 import type { Prng } from "../../base/index.ts";
 import { type Peer, peerClusterId } from "../../db/join/index.ts";
@@ -29,13 +29,15 @@ const SHORT_LOGS = { snapshotCount: 4, keepEntries: 1, commitIntervalMs: 200 };
 const SYNC_MS_MAX = 5;
 const STALL = { chance: 0.3, msMax: 400 };
 
-/** "restore": it begins a cluster of one, as a restore of this member alone does. */
+/**
+ * An operator error in the flags. "restore" bootstraps a single-member cluster, as restoring only this member would.
+ */
 type Mistake =
   | { readonly type: "force"; readonly despiteLeader: boolean }
   | { readonly type: "restore" }
   | { readonly type: "other cluster"; readonly differs: "name" | "token" };
 
-/** The run around the machines. */
+/** The parts of the run that a machine uses. */
 export interface MachineContext {
   readonly timeline: RunTimeline;
   readonly plan: JoinPlan;
@@ -43,44 +45,44 @@ export interface MachineContext {
   readonly peers: PeerNetwork;
   readonly transportJudge: TransportJudge;
   readonly machines: readonly JoinMachine[];
-  /** The peerClusterId of each cluster or epoch that a mistake has begun. */
+  /** The peerClusterId of each cluster or epoch that an operator error has created. */
   readonly foreignIds: Set<bigint>;
   /** The hosts in --initial-cluster of a process that starts now. */
   initialPeers(): readonly string[];
-  /** The observer of a process that starts now. */
+  /** Creates the observer for a starting process. */
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe;
-  /** The machine's directory has a new identity. */
+  /** Called when the machine's directory has a new identity. */
   identified(machine: JoinMachine, identity: StoredIdentity): void;
-  /** Its server has refused to start, and has exited. */
+  /** Called when the machine's server has refused to start. */
   refused(machine: JoinMachine, error: ServerConfigError): void;
 }
 
 export class JoinMachine implements Peer {
   readonly name: string;
-  /** Its --name. */
+  /** The value of --name. */
   memberName: string;
-  /** The operator's mistake in the flags of its next process. */
+  /** The operator error to apply at the next start. */
   mistake: Mistake | undefined;
   directory = new WatchedDirectory();
-  /** It outlasts crashes. See bad-disks.ts. */
+  /** The injected disk latency, which persists across crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
-  /** Further settings of its processes. See scarce-space.ts. */
+  /** Additional server settings. See scarce-space.ts. */
   settings: Partial<VirtualConfig> = {};
-  /** Its next process runs a release that can't open a store. */
+  /** If true, the next process runs a buggy release that cannot open a store. */
   isFaultyRelease = false;
-  /** Why its process has last waited for a place. */
+  /** The latest reason why the server is waiting to bootstrap or join a cluster. */
   waitCause: UndecidedCause | undefined;
-  /** The secret and the --initial-cluster-state of its next process. */
+  /** The cluster secret and the --initial-cluster-state for the next start. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
-  /** The hosts in --initial-cluster of its latest process. */
+  /** The hosts in --initial-cluster at the latest start. */
   initialPeers: readonly string[] = [];
   /** Undefined while no process runs. */
   server: VirtualServer | undefined;
   readonly #context: MachineContext;
   readonly #process: VirtualProcess;
 
-  /** It starts in a later event, unless it is held down. */
+  /** The server starts asynchronously, unless `crash` is called first. */
   constructor(name: string, context: MachineContext) {
     this.name = name;
     this.memberName = name;
@@ -93,7 +95,7 @@ export class JoinMachine implements Peer {
     });
   }
 
-  /** Its newest start had no other machine among its seeds. */
+  /** Whether --initial-cluster listed only this machine at the latest start. */
   get isOwnOnlySeed(): boolean {
     return this.initialPeers.join() === this.name;
   }
@@ -102,19 +104,19 @@ export class JoinMachine implements Peer {
     return [this.#context.peers.urlOf(this.name)];
   }
 
-  /** Undefined until its process has started a member, and in a foreign cluster. */
+  /** The running member. Undefined before it has started, or if it belongs to an unchecked (foreign) cluster. */
   get member(): StartedMember | undefined {
     return this.directory.isForeign ? undefined : this.server?.member;
   }
 
-  /** Its process runs, and has no usable identity yet. */
+  /** Whether the server is running but has no usable identity yet. */
   get isNewcomer(): boolean {
     const { identity, isForeign } = this.directory;
     const isUsable = identity?.isRemoved === false && identity.doubt === undefined && !identity.leavesEpoch;
     return this.server !== undefined && this.server.member === undefined && !isUsable && !isForeign;
   }
 
-  /** The right flags for a process that starts now. */
+  /** Returns the current configuration, without any operator error. */
   config(): VirtualConfig {
     const { plan, machines } = this.#context;
     const seeds = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
@@ -129,14 +131,14 @@ export class JoinMachine implements Peer {
     };
   }
 
-  /** Gives it another address. Its process must be down. */
+  /** Gives the machine a new address. The server must be down. */
   move(): void {
     this.#context.peers.move(this.name);
   }
 
   /**
-   * Kills the process, and keeps the machine down until the result is called. `random` decides what unsynced data
-   * survives.
+   * Kills the process, and keeps the machine down until the returned function is called. `random` decides which
+   * unsynced data survives.
    */
   crash(why: string, random: Prng): () => void {
     const restart = this.#process.holdDown(why);
@@ -151,7 +153,7 @@ export class JoinMachine implements Peer {
     restart();
   }
 
-  /** Updates `directory` from its files. A broken rule, or a damaged file, fails the run. */
+  /** Updates `directory` from its files. A rule violation or a corrupt file fails the run. */
   inspectDirectory(): void {
     const { timeline } = this.#context;
     try {

@@ -1,4 +1,5 @@
-// The operator's work after the faults: only what docs/guarantees.md leaves to a person. Each case is an exclusion.
+// Simulates an operator during recovery. The operator handles only the cases that need manual intervention according to
+// docs/guarantees.md, and each intervention is recorded as an exclusion.
 import { type Peer, sharesUrl } from "../../db/join/index.ts";
 import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
@@ -7,14 +8,14 @@ import { recovery } from "./ending.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
-/** Connections recover, the cluster announces itself, and the member asks. */
+/** The time allowed for detecting a rival cluster: reconnecting, receiving its announcement, and querying it. */
 const RIVAL_MS_MAX = 12_000;
-/** The cluster may have no leader for good. */
+/** How long to wait for a leader. The cluster may have lost its quorum permanently. */
 const LEADERLESS_MS_MAX = 5000;
-/** The operator's routine work comes this late, so that the cluster has had its chance. */
+/** The delay before routine interventions, which gives the cluster time to recover automatically. */
 const UNATTENDED_MS = 20_000;
 
-/** The recovery of a cluster after its faults and incidents. Throws RuleBroken. */
+/** Waits for the cluster to recover, and intervenes where necessary. Throws RuleBroken on a violation. */
 export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
   yield* awaitUnready(stage);
   const lateMs = stage.nowMs + UNATTENDED_MS;
@@ -29,7 +30,7 @@ export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
   }
 }
 
-/** A machine of a smaller cluster, which the first one still lists, must turn unready. */
+/** Checks that a machine that has split off becomes unready while the original cluster still lists it. */
 function* awaitUnready(stage: JoinStage): Generator<void, void> {
   const sinceMs = stage.nowMs;
   const foreign = stage.machines.filter(({ directory }) => directory.isForeign);
@@ -47,7 +48,10 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
   }
 }
 
-/** A moved member calls only its seeds. If it has no other, a member must restart with the new flags, and call it. */
+/**
+ * A moved member contacts only the hosts in its --initial-cluster. If that lists no other host, the other members must
+ * be restarted with the new address so that they contact the moved member.
+ */
 function finishMove({ machines, judge, timeline }: JoinStage): void {
   const moved = machines.find(({ isOwnOnlySeed, directory }) => directory.identity?.doubt === "moved" && isOwnOnlySeed);
   if (moved === undefined) return;
@@ -59,7 +63,7 @@ function finishMove({ machines, judge, timeline }: JoinStage): void {
   }
 }
 
-/** A clone may have taken the place of a machine whose successor has another name. */
+/** Removes a deleted clone from the member list. It may have replaced a machine whose successor has another name. */
 function removeDeletedClone(stage: JoinStage): void {
   const leader = stage.leaderOf();
   const isCopy = ({ name }: { name: string }, member: Peer) => sharesUrl(member, { peerUrls: [peerUrlOf(name)] });
@@ -72,7 +76,7 @@ function removeDeletedClone(stage: JoinStage): void {
   stage.operate({ type: "member-remove", id: clone.id, by: "cluster" }, leader);
 }
 
-/** A corrupt member is replaced only by a sound majority, and so is a damaged or moved one. */
+/** Disarms a CORRUPT alarm that cannot clear automatically, because replacing a member needs a healthy majority. */
 function disarmWithoutMajority(stage: JoinStage): void {
   const leader = stage.leaderOf();
   const replica = leader?.member?.served.replica;

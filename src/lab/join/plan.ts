@@ -1,21 +1,21 @@
-// The settings that a seed draws before its run: hosts, initial peers, and families of faults (swarm testing).
+// Generates the random settings of a `join` run: hosts, initial members, and enabled fault kinds (swarm testing).
 import type { Prng } from "../../base/index.ts";
 import { EPISODE_KINDS, type EpisodeKind, INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
 
 const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "impostor"] as const;
-/** Without `auto`, a lost disk needs an operator: episodes.ts plays that after the faults. */
+/** Without `auto`, a lost disk needs manual intervention, which episodes.ts simulates after the random faults. */
 const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "partition", "impostor"];
 
 const EPISODE_SHARE = 0.3;
 const EPISODES_WITHOUT_AUTO: readonly EpisodeKind[] = ["restored volumes, the newest last"];
 
-/** Incidents need a cluster, and time for their repairs to meet other faults. */
+/** Incidents start once a cluster has had time to form, and extend the fault phase so that repairs overlap faults. */
 const INCIDENTS = { fromMs: 4000, furtherMs: 4000 };
 
 /** Faults at the earlier steps delay the cluster, and would leave no time for incidents. */
 const LATE_STEPS = STEPS.slice(STEPS.indexOf("moving aside"));
 
-/** Long enough for wiped seeds to begin a cluster of their own. */
+/** Long enough for wiped initial members to bootstrap a separate cluster. */
 export const SEEDS_ALONE_MS = 5500;
 
 export type JoinFaultKind = (typeof FAULT_KINDS)[number] | "wipe seeds" | "remove and wipe seeds";
@@ -31,38 +31,38 @@ export interface Size {
 }
 
 export interface JoinPlan {
-  /** False: all hosts are first members, with --initial-cluster-state=new. */
+  /** Whether hosts use --initial-cluster-state=auto. If false, all hosts are initial members with the state `new`. */
   readonly isAuto: boolean;
-  /** In order of time. Both numbers only grow. */
+  /** The cluster's growth stages in chronological order. `hosts` and `initialPeers` never decrease. */
   readonly sizes: readonly Size[];
-  /** Each host first starts within this time after its size begins. */
+  /** Each host first starts within this time after the growth stage that adds it. */
   readonly startSpreadMs: number;
   /** The length of the phase with faults. */
   readonly faultsMs: number;
   readonly faults: readonly { readonly atMs: number; readonly kind: JoinFaultKind }[];
-  /** The earliest time of each. */
+  /** The incidents to inject, each with its earliest time. */
   readonly incidents: readonly { readonly atMs: number; readonly kind: IncidentKind }[];
   /** --cluster-size. */
   readonly clusterSize: number | undefined;
   readonly aimedSteps: readonly Step[];
-  /** The chance that a request on the peer port is lost, late or duplicated, or its answer lost or late. */
+  /** The chance that an HTTP request to a peer is lost, delayed or duplicated, or its response lost or delayed. */
   readonly requestFaultChances: { readonly join: number; readonly other: number };
-  /** The chance that a machine crashes between two changes of its small files. */
+  /** The chance that a machine crashes between two operations on its metadata files. */
   readonly fileCrashChance: number;
   readonly hasConnectionFaults: boolean;
-  /** The longest lookup of a peer's name. Slow ones stretch the rounds, so that their answers are of different ages. */
+  /** The maximum DNS lookup time. Slow lookups make the responses of one discovery round differ in age. */
   readonly lookupMsMax: number;
-  /** Wipes and removals may cost the quorum. */
+  /** Whether wipes and removals may destroy the quorum. */
   readonly mayLoseQuorum: boolean;
-  /** Logs are so short that a newcomer needs a snapshot. */
+  /** Whether logs are compacted so early that a joining member needs a snapshot. */
   readonly hasShortLogs: boolean;
-  /** Some syncs of the logs outlast a tick. */
+  /** Whether some WAL syncs take longer than a Raft tick. */
   readonly hasStallingDisks: boolean;
-  /** It ends the run, if the cluster has recovered and is large enough. */
+  /** The final scripted scenario. It runs only if the cluster has recovered and is large enough. */
   readonly lastEpisode?: EpisodeKind | undefined;
 }
 
-/** `hosts` fixes their number. */
+/** Generates a random plan. If `hosts` is given, it fixes the number of hosts. */
 export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan {
   const isAuto = random.chance(0.85);
   const mayLoseQuorum = isAuto && random.chance(0.2);
@@ -87,7 +87,7 @@ export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan 
     atMs: random.integer({ from: INCIDENTS.fromMs, to: faultsMs }),
   }));
   const furtherMs = hasIncidents ? INCIDENTS.furtherMs : 0;
-  // More of them once there is a cluster, and the gravest last.
+  // Bias faults towards later times, when a cluster exists, and schedule the most destructive fault last.
   const faults = drawn.map((kind) => ({ kind, atMs: (faultsMs + furtherMs) * Math.cbrt(random.float()) }));
   if (wipesSeeds) faults.push({ kind: random.pick(["wipe seeds", "remove and wipe seeds"] as const), atMs: faultsMs });
   else if (mayLoseQuorum) faults.push({ kind: "wipe", atMs: faultsMs - 100 });

@@ -1,5 +1,5 @@
-// The observer of one server process. It counts situations, feeds the judges, and reports the steps at which faults are
-// aimed.
+// Observes one server process. It updates the coverage counters, calls the checkers, and reports the protocol steps
+// that can trigger faults.
 
 import { assert, type MemberId } from "../../base/index.ts";
 import type { EmptyReport, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
@@ -14,7 +14,7 @@ import type { JoinMachine } from "./machine.ts";
 import type { JoinCounts, JoinSituation, Step } from "./situations.ts";
 import { WatchedDisk } from "./watched-disk.ts";
 
-/** A restarted member that has met no leader needs the pre-vote of every voter for this long. */
+/** For this long after a restart, a member that has not seen a leader needs the pre-vote of every voter. */
 const UNANIMOUS_MS = 10 * SERVE_DEFAULTS.electionTimeoutMs;
 
 export interface ProbeContext {
@@ -23,7 +23,7 @@ export interface ProbeContext {
   readonly addedByHand: ReadonlySet<MemberId>;
   passed(machine: JoinMachine, step: Step): void;
   discard(machine: JoinMachine): void;
-  /** A request to join has reached a member. */
+  /** Called when a join request reaches a member. */
   requested(machine: JoinMachine, request: JoinRequest): void;
 }
 
@@ -136,7 +136,7 @@ export class StartProbe {
     };
   }
 
-  /** After a restore, the member restarts with its usual flags. */
+  /** Handles a start in an unchecked cluster. After a restore, the member restarts with its normal flags. */
   #foreign(host: MemberHost, { data }: OpenedMember): MemberHost {
     const machine = this.#machine;
     if (data.isForced) this.#count("starts: forced");
@@ -148,7 +148,8 @@ export class StartProbe {
   }
 
   /**
-   * Raft's invariants don't hold for an older volume. It may only refuse the entries of the leader that knows better.
+   * Handles a start on a rolled-back volume, for which Raft's invariants don't hold. The member may only reject the
+   * entries of the leader that can detect the rollback. If it tries to do more, its volume is discarded.
    */
   #rolledBack(host: MemberHost, knownInTerm: number): MemberHost {
     const isHarmful = (message: PeerMessage): boolean =>
@@ -209,7 +210,10 @@ export class StartProbe {
   }
 }
 
-/** The step of an admission or a move that a command is. A member's own publication has client URLs. */
+/**
+ * Returns which step of a join or an address change a command represents. A `member-publish` with client URLs comes
+ * from the member itself, and is not such a step.
+ */
 export function admissionStep(
   command: MemberCommand,
 ): "a removal" | "an addition" | "a name" | "an address" | undefined {
@@ -219,7 +223,7 @@ export function admissionStep(
   return command.type === "member-publish" && command.clientUrls.length === 0 ? "a name" : undefined;
 }
 
-/** The step that a message is, if its member has never sent one like it. */
+/** Returns the protocol step that a message represents when a member first sends that kind of message. */
 function firstStep(message: PeerMessage, { hasEntries }: { readonly hasEntries: boolean }): Step | undefined {
   if (message.type === "AppendEntriesResponse")
     return hasEntries ? "a first acknowledgement" : "a first answer to a leader";

@@ -1,4 +1,4 @@
-// Episodes in which a member must not be replaced, or not yet.
+// Scripted scenarios (episodes) in which the automatic replacement of a member must be delayed or prevented.
 import path from "node:path";
 import { nodeIdOf } from "../../db/replica/index.ts";
 import { members } from "../../raft/index.ts";
@@ -13,9 +13,9 @@ import { expect, throughout, type Waiting, wait } from "./waiting.ts";
 const RULE = "repairs have limits";
 const SIZE_RULE = "a removed member waits while the cluster has its size";
 const BUDGET = 3;
-/** Several times what a replacement takes to begin. */
+/** How long to check that no replacement happens: several times the normal delay before a replacement starts. */
 const WATCHED_MS = 4000;
-/** Less than a voter must be silent to count as dead. */
+/** Shorter than the silence after which a voter counts as dead. */
 const RESTART_MS_MAX = 1000;
 
 export function* damageBeyondBudget(scene: Scene): Waiting {
@@ -62,7 +62,7 @@ export function* rollOutFaultyRelease(scene: Scene): Waiting {
     if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its data was sound`);
 }
 
-/** --cluster-size is lowered by the number of machines that then die, are removed, and boot again. */
+/** Lowers --cluster-size, kills the surplus machines, waits for their removal, and then restarts them. */
 export function* returnAfterRemoval(scene: Scene): Waiting {
   const { stage, random, minority } = scene;
   const { machines, judge } = stage;
@@ -112,7 +112,7 @@ function damage({ random }: Scene, machine: JoinMachine): void {
   restart();
 }
 
-/** The alarm keeps the whole cluster from writing, so it must end although its member can't return. */
+/** Raises a CORRUPT alarm. It blocks all writes, so it must be cleared even if its member cannot be replaced. */
 function* corrupt({ stage }: Scene, machine: JoinMachine): Waiting {
   const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
   const replica = () => stage.leaderOf()?.member?.served.replica;
@@ -144,7 +144,7 @@ function* requireWait({ stage, random }: Scene, victims: readonly JoinMachine[],
   yield* throughout(stage, WATCHED_MS, requireNotReplaced);
 }
 
-/** All repairs were for damage, so the newest copy stays. */
+/** Checks the number of quarantined directories. After a repair for corruption, the newest is always kept. */
 function requireCopies({ name, directory: { files } }: JoinMachine, max: number | undefined): void {
   const copies = files
     .list(DATA_DIRECTORY)

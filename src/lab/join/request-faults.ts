@@ -1,4 +1,4 @@
-// The faults of HTTP requests on the peer ports. They act on the connection, after the challenge has been answered.
+// Injects faults into HTTP requests between peers. The faults hit the connection after the authentication challenge.
 import type { Prng } from "../../base/index.ts";
 import type { JoinRequest } from "../../db/join/index.ts";
 import { ANNOUNCE_PATH, JOIN_PATH } from "../../server/start/index.ts";
@@ -6,24 +6,24 @@ import { httpHeadline, type Side, type VirtualSocket } from "../engine/index.ts"
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
-/** A delay lasts up to one of these. */
+/** Each delay picks one of these maximum durations. */
 const LATE_MS_MAX = [50, 500, 3000, 6000];
-/** Most losses reset the connection. The others cost the caller its timeout. */
+/** The chance that a loss resets the connection. Otherwise, the client has to wait for its timeout. */
 const RESET_CHANCE = 0.8;
-/** Of the plan's chance, this share each goes to the request, to the answer, and to a duplicate. */
+/** Scales the plan's fault chance, which is applied separately to the request, the response and duplication. */
 const SHARE = 0.4;
 
 export class RequestFaults {
   readonly #stage: JoinStage;
   readonly #random: Prng;
 
-  /** They last for the plan's `faultsMs`. */
+  /** Faults are injected until the plan's `faultsMs`. */
   constructor(stage: JoinStage) {
     this.#stage = stage;
     this.#random = stage.timeline.random("requests");
   }
 
-  /** Returns the observer of a connection's writes. Each side's first one belongs to the challenge. */
+  /** Returns an observer for a connection's writes. The first write of each side is part of the challenge. */
   observe(caller: VirtualSocket): (sender: Side, bytes: Buffer) => void {
     const { machines, counts } = this.#stage;
     const machineNamed = (wanted: string) => machines.find(({ name }) => name === wanted);
@@ -41,7 +41,10 @@ export class RequestFaults {
     };
   }
 
-  /** A proof holds for one connection, so only a caller can repeat a request. The stranger stands in for it. */
+  /**
+   * May duplicate a join request. Authentication is bound to a connection, so the network cannot replay a request. The
+   * Stranger process sends the duplicate instead.
+   */
   duplicate(leader: JoinMachine, request: JoinRequest): void {
     const { counts, timeline, stranger } = this.#stage;
     if (!this.#strikes("join")) return;

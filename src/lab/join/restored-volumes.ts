@@ -1,7 +1,8 @@
-// Episodes in which all volumes are restored from snapshots, and those of a majority are older than the others.
+// Scripted scenarios (episodes) in which all volumes are restored from snapshots, and a majority of the snapshots are
+// older than the rest.
 //
-// Committed entries may be lost then, so Raft's invariants stop watching the cluster, and these episodes judge it as
-// clients do.
+// This can lose committed entries, so Raft's invariants are no longer checked. The episodes check the results that
+// clients see instead.
 import { encodeText } from "../../base/index.ts";
 import { peerClusterId } from "../../db/join/index.ts";
 import { idText, type ReplicatedMember } from "../../db/member/index.ts";
@@ -22,7 +23,7 @@ const START_SPREAD_MS = 3000;
 const WATCHED_MS = 3000;
 
 interface Restored {
-  /** Starts a machine. */
+  /** For each machine, the function that starts it. */
   readonly boots: ReadonlyMap<JoinMachine, () => void>;
   /** Acknowledged keys that the newer volumes have. */
   readonly keys: readonly string[];
@@ -50,7 +51,7 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   yield* clients.awaitWrite();
   const ids = new Map(noteVictims(stage, minority).map((machine) => [machine, idOn(machine)]));
   for (const machine of minority) boots.get(machine)?.();
-  // A leader that has compacted its log sends a snapshot, which shows no fork.
+  // A leader that has compacted its log sends a snapshot, so the divergence goes undetected.
   const isSettled = (machine: JoinMachine): boolean =>
     identityOn(machine)?.forked === true || (stage.plan.hasShortLogs && machine.server?.member?.isReady === true);
   yield* clients.during(
@@ -73,7 +74,7 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   if (stage.plan.isAuto) for (const machine of forked) yield* keepClusterData(stage, machine, clients);
 }
 
-/** The operator removes the forked member. */
+/** Removes the diverged member as an operator would, and checks that it rejoins and quarantines its old data. */
 function* keepClusterData(stage: JoinStage, machine: JoinMachine, clients: Clients): Waiting {
   const id = idOn(machine);
   const expected = `${machine.name} joins again`;
@@ -134,7 +135,7 @@ class Clients {
     );
   }
 
-  /** It may fail, or its outcome may be unknown. */
+  /** Sends a command to the leader, and calls `done` on success. Errors are ignored. */
   execute(command: MemberCommand, done?: () => void): void {
     const { server } = this.#stage.machines.find((one) => one.server?.member?.served.replica.role === "leader") ?? {};
     const served = server?.member?.served;

@@ -1,5 +1,5 @@
-// Quotas and disks that fill up among the other faults, and later have room again. No operator disarms an alarm or
-// restarts a member, so the usual recovery shows that service returns by itself.
+// Fills the storage quota or the disks during the fault phase, and later frees the space. No operator disarms an alarm
+// or restarts a member, so the normal recovery check proves that service resumes automatically.
 import { encodeText, type Prng } from "../../base/index.ts";
 import type { ReplicatedMember } from "../../db/member/index.ts";
 import type { MemberCommand } from "../../db/replica/index.ts";
@@ -7,15 +7,15 @@ import { RuleBroken } from "../simulator/index.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
-/** The shares of the runs with `auto`. A run may have both. */
+/** The fractions of `auto` runs with a full quota and with full disks. A run may have both. */
 const [QUOTA_SHARE, DISK_SHARE] = [1 / 5, 1 / 6];
 const FAULT_MS_MAX = 6000;
-/** The other writes of the longest run take a third of it. */
+/** The regular writes of the longest run use a third of this quota. */
 const QUOTA_BYTES = 256 * 1024;
 const BALLAST = { from: encodeText("ballast"), to: encodeText("ballasu"), value: new Uint8Array(QUOTA_BYTES / 8) };
 const REQUEST_EVERY_MS = 60;
 
-/** Call it before the first start. The faults end with the phase of faults. */
+/** Schedules the faults, which end with the fault phase. Must be called before any server starts. */
 export function scheduleScarceSpace(stage: JoinStage): void {
   if (stage.plan.isAuto) new ScarceSpace(stage).schedule();
 }
@@ -39,8 +39,8 @@ class ScarceSpace {
   }
 
   /**
-   * A program writes large values for a while: under new keys, or over one key. Later it deletes them, and compacts
-   * unless the members do.
+   * Simulates an application that writes large values for a while, either to new keys or to a single key. It then
+   * deletes them, and compacts the history unless automatic compaction is enabled.
    */
   #fillQuota(): void {
     const { machines, timeline } = this.#stage;
@@ -59,7 +59,7 @@ class ScarceSpace {
       const key = encodeText(`ballast${isLive ? ++puts : ""}`);
       const put = { type: "put", request: { key, value: BALLAST.value } } as const;
       const command = this.#stage.nowMs < toMs ? put : cleanUp(served, { compacts: !isUnderPressure });
-      // It may fail, or its outcome may be unknown. The program looks again.
+      // Errors are ignored, because the next iteration checks the state again.
       if (command !== undefined)
         machine.server?.incarnation.deliver(() => void served.execute(command).catch(() => undefined));
     };
@@ -71,7 +71,7 @@ class ScarceSpace {
     if (watchable.store.compactRevision > 0) counts["runs with a compaction"] = 1;
     if (!alarms.list().some(({ type }) => type === "nospace")) return;
     counts["runs with a full quota"] = 1;
-    // CORRUPT refuses compactions, too. The alarm that follows must still end by itself.
+    // A CORRUPT alarm also blocks compaction. The resulting NOSPACE alarm is allowed, but must clear automatically.
     if (mustFit && counts["incidents: a CORRUPT alarm"] === 0)
       throw new RuleBroken(
         "liveness",
@@ -80,7 +80,7 @@ class ScarceSpace {
       );
   }
 
-  /** One disk, or the one that all machines share. A running member exits at its next write, which comes at once. */
+  /** Fills one disk or all disks. Members are restarted immediately, since their next write would make them exit. */
   #fillDisks(untilMs: number): void {
     const { machines, timeline, counts } = this.#stage;
     for (const machine of this.#random.chance(0.3) ? machines : [this.#random.pick(machines)]) {
@@ -96,7 +96,7 @@ class ScarceSpace {
     }
   }
 
-  /** Rather late, when there is a cluster. */
+  /** Picks a random time span, late enough that a cluster has probably formed. */
   #drawSpan(): { readonly fromMs: number; readonly toMs: number } {
     const { faultsMs } = this.#stage.plan;
     const fromMs = faultsMs * (0.2 + 0.7 * this.#random.float());
@@ -104,7 +104,7 @@ class ScarceSpace {
   }
 }
 
-/** The program's next step, by what this member has applied. */
+/** Returns the next command that frees space, based on this member's store. */
 function cleanUp(
   { watchable: { store } }: ReplicatedMember,
   { compacts }: { compacts: boolean },

@@ -1,4 +1,4 @@
-// The cast of a last episode, and what all such episodes ask about a machine.
+// The context and helper functions shared by the scripted scenarios in last-episode.ts.
 import type { MemberId, Prng } from "../../base/index.ts";
 import { type MemberIdentity, readIdentity } from "../../server/start/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
@@ -10,22 +10,22 @@ import type { JoinStage } from "./stage.ts";
 export interface Scene {
   readonly stage: JoinStage;
   readonly random: Prng;
-  /** One machine or more. The others are a majority. */
+  /** At least one machine, but fewer than half of all machines. */
   readonly minority: readonly [JoinMachine, ...JoinMachine[]];
   readonly majority: readonly JoinMachine[];
 }
 
-/** As it is on the machine's disk now. */
+/** Reads the machine's current identity file. */
 export function identityOn({ directory }: JoinMachine): MemberIdentity | undefined {
   return readIdentity(DATA_LAYOUT.identity, directory.files);
 }
 
-/** 0 if the machine has no identity. */
+/** Returns the machine's member ID, or 0 if it has no identity. */
 export function idOn(machine: JoinMachine): MemberId {
   return identityOn(machine)?.memberId ?? 0n;
 }
 
-/** The minority, or all machines. */
+/** Randomly picks either the minority or all machines as fault targets. */
 export function drawVictims({ stage, random, minority }: Scene): readonly JoinMachine[] {
   return noteVictims(stage, random.chance(0.5) ? minority : random.shuffle(stage.machines));
 }

@@ -2,7 +2,7 @@
 // must recover, and a few episodes (longer, scripted fault scenarios) follow. A JoinStage holds the machines, the
 // network and the safety checker (judge.ts).
 //
-//   faults.ts ──> machine.ts ──> the engine's VirtualServer: the shipped start, transport and member
+//   faults.ts ──> machine.ts ──> the engine's VirtualServer: the production startup, transport and member
 //                     │                  │
 //               directory.ts          probe.ts ──> watched-disk.ts ──> cluster-history.ts: Raft's invariants
 //                     └──> judge.ts <────┘

@@ -1,7 +1,7 @@
-// The counters of the system `join`.
+// The coverage counters of the simulated system `join`. Their names are keys in stored reports, and must not change.
 import { CONNECTION_FAULTS } from "../engine/index.ts";
 
-/** The points at which faults are aimed. Each is right after the step, and before the next one. */
+/** The protocol steps that can trigger a fault. The fault is injected between that step and the next. */
 export const STEPS = [
   "drawing an id",
   "confirming the seeds",
@@ -141,7 +141,7 @@ const FAULTS = [
   "runs that end with every host a voter",
 ] as const;
 
-/** Cases in which a rule doesn't hold; docs/internals/simulator-join.md defines them. Each counts runs. */
+/** Counts the runs in which a rule does not apply. docs/internals/simulator-join.md defines these cases. */
 const EXCLUSIONS = [
   "excluded: a majority of the voters wiped",
   "excluded: every disk wiped",

@@ -1,4 +1,4 @@
-// The parts of one run, wired together: machines, network, judge and the writer.
+// Wires together the parts of one `join` run: the machines, the network, the checkers and the write workload.
 import { encodeText, type MemberId } from "../../base/index.ts";
 import type { JoinRequest } from "../../db/join/index.ts";
 import type { MemberCommand } from "../../db/replica/index.ts";
@@ -40,14 +40,14 @@ export class JoinStage implements MachineContext, ProbeContext {
   /** The ids that the operator has asked to add. */
   readonly addedByHand = new Set<MemberId>();
   readonly foreignIds = new Set<bigint>();
-  /** Processes that no judge watches. */
+  /** Processes that the checkers do not observe, such as cloned machines. */
   readonly bystanders: VirtualProcess[] = [];
   readonly writes = { begun: 0, acknowledged: 0, lastAcknowledgedBeganMs: -1 };
-  /** The machines whose data or membership an episode has taken. They may refuse to start. */
+  /** The machines that may refuse to start, because an episode has wiped or removed them. */
   readonly mayRefuse = new Set<JoinMachine>();
-  /** The machines that have refused since an episode last cleared this set. */
+  /** The machines that have refused to start since an episode last cleared this set. */
   readonly haveRefused = new Set<JoinMachine>();
-  /** The faults set these two. */
+  /** JoinFaults sets these two hooks. */
   passed: (machine: JoinMachine, step: Step) => void = () => undefined;
   requested: (machine: JoinMachine, request: JoinRequest) => void = () => undefined;
 
@@ -74,12 +74,12 @@ export class JoinStage implements MachineContext, ProbeContext {
     return this.timeline.queue.now;
   }
 
-  /** All voters have moved, and some have no new epoch yet. The cluster can spare no disk meanwhile. */
+  /** Whether all voters have moved and some have no new epoch yet. No disk may be lost during that time. */
   get isRelocating(): boolean {
     return this.machines.some(({ directory }) => directory.identity?.leavesEpoch);
   }
 
-  /** The machine that leads the newest term of a cluster; by default of the newest one. */
+  /** Returns the leader with the highest term in a cluster, by default the most recently bootstrapped cluster. */
   leaderOf(cluster = this.judge.clusters.at(-1)): JoinMachine | undefined {
     const termOf = ({ member }: JoinMachine): number => member?.served.replica.term ?? 0;
     const leaders = cluster
@@ -103,8 +103,8 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   /**
-   * The operator empties a damaged directory, and takes back a refused flag. Throws RuleBroken if the refusal has no
-   * such cause.
+   * Handles a refusal to start as an operator would, by wiping a corrupt directory or removing a rejected flag. Throws
+   * RuleBroken if the refusal is unexpected.
    */
   refused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
@@ -119,7 +119,7 @@ export class JoinStage implements MachineContext, ProbeContext {
       );
   }
 
-  /** Whether the machine has damage that it can't repair. With `auto`, that counts as an exclusion. */
+  /** Returns whether the machine has corruption that it cannot repair. With `auto`, records an exclusion. */
   #excuseDamage({ directory, state, isOwnOnlySeed }: JoinMachine): boolean {
     const { lacksIdentity, isUnreadable, identity } = directory;
     if (!lacksIdentity && !isUnreadable && identity?.doubt !== "damaged") return false;
@@ -129,7 +129,7 @@ export class JoinStage implements MachineContext, ProbeContext {
     return lacksIdentity || isOwnOnlySeed;
   }
 
-  /** Gives an operator's command to the leader, if there is one. It may be refused. */
+  /** Sends an operator's command to the leader, if there is one. Errors are ignored. */
   operate(command: MemberCommand, about: JoinMachine, done?: () => void): void {
     const { server, member } = this.leaderOf() ?? {};
     if (server === undefined || member === undefined) return;
@@ -137,7 +137,7 @@ export class JoinStage implements MachineContext, ProbeContext {
     server.incarnation.deliver(() => void member.served.execute(command).then(done, () => undefined));
   }
 
-  /** Wipes an older volume before it does harm that no member could have prevented. */
+  /** Wipes a rolled-back volume that no leader has detected, before it can violate Raft's safety. */
   discard(machine: JoinMachine): void {
     this.judge.exclude("excluded: an older volume that no leader notices");
     machine.reboot("discarded", this.timeline.random("operator"));
@@ -155,7 +155,7 @@ export class JoinStage implements MachineContext, ProbeContext {
     return this.peers.releaseParsers();
   }
 
-  /** Puts a new key at intervals, each at any member that serves clients. */
+  /** Periodically puts a new key through a random member that serves clients. */
   #keepWriting(): void {
     const random = this.timeline.random("writes");
     const next = (): void => {
@@ -183,6 +183,6 @@ export class JoinStage implements MachineContext, ProbeContext {
       writes.acknowledged++;
       writes.lastAcknowledgedBeganMs = Math.max(writes.lastAcknowledgedBeganMs, beganMs);
     };
-    server.incarnation.deliver(() => void put().catch(() => undefined)); // it has failed, or its outcome is unknown
+    server.incarnation.deliver(() => void put().catch(() => undefined)); // only acknowledged writes are checked
   }
 }

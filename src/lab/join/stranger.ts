@@ -1,5 +1,5 @@
-// A process that is no member, and calls the peer ports with the shipped code: as a twin, as the late copy of a
-// request, or as an impostor.
+// A non-member process that connects to peer ports with the production code. It acts as a duplicate of a member, as the
+// sender of a delayed duplicate request, or as an impostor.
 import type { MemberId, Prng } from "../../base/index.ts";
 import { ClusterSecret, TcpTransport } from "../../db/adapters/peers/index.ts";
 import type { JoinRequest, Peer } from "../../db/join/index.ts";
@@ -17,13 +17,13 @@ import {
 
 export const STRANGER = "stranger";
 
-/** It isn't required, so the impostor continues after a proof that it can't verify. */
+/** `isRequired` is false so that the impostor continues the handshake although it cannot verify the peer's proof. */
 export const WRONG_SECRET = new ClusterSecret(["the secret of some other cluster"], { isRequired: false });
 const HANDSHAKE_MS = 200;
 
 interface Impersonation {
   readonly clusterId: bigint;
-  /** The member whose id it claims. */
+  /** The member ID that the impostor claims. */
   readonly claimed: MemberId;
   readonly called: Peer & { readonly id: MemberId };
 }
@@ -37,7 +37,7 @@ export class Stranger {
     this.#peers = peers;
   }
 
-  /** Sends a request with the cluster's secret, and ignores the answer. */
+  /** Sends a join request with the correct cluster secret, and ignores the response. */
   requestJoin(leader: Peer, request: JoinRequest): void {
     this.incarnation.nextTurn(() => void requestJoin(leader, request, this.#access(PEER_SECRET)));
   }

@@ -1,11 +1,11 @@
-// The waits of an episode, in virtual time.
+// Helpers with which scripted scenarios wait in virtual time.
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import type { JoinStage } from "./stage.ts";
 
 const STEP_MS_MAX = 30_000;
 
-/** Yields whenever it waits. */
+/** A generator that yields to let virtual time advance. */
 export type Waiting = Generator<void, void>;
 
 export function* wait(stage: JoinStage, ms: number): Waiting {

@@ -1,4 +1,4 @@
-// The log and the store of one member id over all its processes, with the probes that Raft's invariants need.
+// Observes the log and Raft node of one member ID across restarts, and reports them to the Raft invariant checks.
 import type { LogDisk, LogDiskEvents, MemberHost, MemberStorage } from "../../db/member/index.ts";
 import { nodeIdOf, type PeerMessage } from "../../db/replica/index.ts";
 import { type Membership, membershipOf, type RaftNode } from "../../raft/index.ts";
@@ -16,7 +16,7 @@ import {
   type WatchedReplica,
 } from "../simulator/index.ts";
 
-/** One process's use of the disk. Call `started` when its replica exists. */
+/** The instrumented storage for one process. Call `started` once the replica has been created. */
 interface OpenedDisk extends Required<Pick<MemberHost, "storage" | "createNode">> {
   started(): void;
 }
@@ -67,7 +67,7 @@ export class WatchedDisk implements WatchedReplica {
     if (isRaftMessage(message)) this.#invariants.sent(this, message);
   }
 
-  /** The process has died. */
+  /** Called when the process dies. */
   ended(): void {
     this.previous = this.running;
     this.running = undefined;
