@@ -95,7 +95,7 @@ export class BadDisks {
     }
     if (!leases().includes(RENEWED)) broken(rule, "a lease has expired although its holder renews it");
     if (leases().includes(ABANDONED)) broken(rule, "an abandoned lease doesn't expire");
-    if (leader.member?.served.disk.trouble === undefined) broken(rule, `${leader.name} keeps its clients`);
+    if (leader.member?.served.disk.trouble === undefined) broken(rule, `${leader.name} does not report its bad disk`);
     stage.counts["episodes: a leader's bad disk"]++;
   }
 
@@ -106,7 +106,7 @@ export class BadDisks {
     for (const machine of stage.machines) this.#set(machine, { ...SOUND, logDelayMs });
     for (const untilMs = stage.nowMs + ALL_SLOW_MS; stage.nowMs < untilMs; yield) {
       const isResigning = leader.member?.served.replica.raftStatus().transferTarget !== undefined;
-      if (isResigning || stage.leaderOf() !== leader) broken("slow disks cause no election", `${leader.name} resigns`);
+      if (isResigning || stage.leaderOf() !== leader) broken("slow disks cause no election", `${leader.name} stepped down`);
     }
     stage.counts["episodes: all disks slow"]++;
   }
@@ -123,7 +123,7 @@ export class BadDisks {
   #set({ name, diskCondition }: JoinMachine, condition: DiskCondition): void {
     const { logDelayMs, storeHangs } = condition;
     this.#stage.annotate(
-      `the log of ${name} is delayed by ${logDelayMs} ms${storeHangs ? ", and its store hangs" : ""}`,
+      `WAL syncs on ${name} are delayed by ${logDelayMs} ms${storeHangs ? ", and its store hangs" : ""}`,
     );
     Object.assign(diskCondition, condition);
   }

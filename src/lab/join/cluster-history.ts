@@ -113,7 +113,7 @@ export class ClusterHistory {
         return !("kvs" in found) || found.kvs.length === 0;
       });
       if (lost !== undefined)
-        throw new RuleBroken("ghost", "no acknowledged write is lost", `${name} has the whole log, but not ${lost}`);
+        throw new RuleBroken("ghost", "no acknowledged write is lost", `${name} is caught up, but lacks key ${lost}`);
     }
   }
 }

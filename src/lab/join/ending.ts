@@ -52,7 +52,7 @@ class Ending {
         throw new RuleBroken(
           "ghost",
           "without a quorum nothing changes",
-          "a cluster commits without a quorum of disks",
+          "the cluster committed an entry after a majority of its disks was lost",
         );
       if (forMs < WATCHED_MS) return false;
       // For "two clusters", the exclusion was already recorded when the second cluster was bootstrapped.
@@ -93,16 +93,16 @@ class Ending {
     const { voters, learners } = cluster.membership;
     if (voters.length + learners.length > machines.length) return "the cluster has more members than hosts";
     if (machines.some(({ member }) => member?.served.replica.alarms().some(({ type }) => type === "corrupt")))
-      return "the CORRUPT alarm lasts";
-    if (machines.some(({ directory }) => directory.identity?.doubt !== undefined)) return "a member has unsound data";
+      return "the CORRUPT alarm is still active";
+    if (machines.some(({ directory }) => directory.identity?.doubt !== undefined)) return "a member needs replacement";
     return writes.lastAcknowledgedBeganMs < this.#healedMs ? "no new write is acknowledged" : undefined;
   }
 }
 
 function lackOf({ name, member }: JoinMachine, { membership, commitIndex }: ClusterHistory): string | undefined {
-  if (member === undefined) return `${name} is no member`;
+  if (member === undefined) return `${name} is not a member`;
   const { memberId, replica } = member.served;
-  if (!membership.voters.includes(nodeIdOf(memberId))) return `${name} has no vote`;
+  if (!membership.voters.includes(nodeIdOf(memberId))) return `${name} is not a voter`;
   if (!member.isReady || replica.appliedIndex < commitIndex) return `${name} hasn't caught up`;
   const isPublished = replica.members().some(({ id, clientUrls }) => id === memberId && clientUrls.length > 0);
   return isPublished ? undefined : `${name} is listed without its client URLs`;

@@ -79,7 +79,7 @@ function* troubleLink({ stage, random, victim, other }: Scene): Waiting {
 }
 
 function* partitionForLong({ stage, random, victim: { name } }: Scene): Waiting {
-  stage.annotate(`${name} is cut off for long`);
+  stage.annotate(`${name} is isolated by a long partition`);
   const heal = stage.network.cut((from, to) => from === name || to === name);
   yield* wait(stage, random.integer({ from: TROUBLE_MS, to: PARTITION_MS_MAX }));
   heal();
@@ -105,7 +105,7 @@ function* restartWithOtherSecret({ stage, random, victim, other }: Scene): Waiti
   victim.reboot("another secret", random);
   yield* wait(stage, HANDSHAKES_MS);
   if ((other.member?.peers.activeForMs(memberIdOn(victim)) ?? HANDSHAKES_MS) < HANDSHAKES_MS)
-    throw new RuleBroken("ghost", "joining needs the secret", `${other.name} connects to ${victim.name} without it`);
+    throw new RuleBroken("ghost", "joining needs the secret", `${other.name} accepted ${victim.name}'s wrong secret`);
   victim.secret = PEER_SECRET;
   victim.reboot("the right secret", random);
   for (const end of endings) end();
@@ -142,7 +142,7 @@ function* replaceDuringAbsence({ stage, random, victim: absent, other: replaced 
   replaced.state = "existing";
   yield* add(stage, replaced, random);
   startAgain();
-  for (const _ of until(stage, `${replaced.name} leads`, () => stage.leaderOf() === replaced)) {
+  for (const _ of until(stage, `${replaced.name} is the leader`, () => stage.leaderOf() === replaced)) {
     const { server, member } = stage.leaderOf() ?? {};
     const transfer = (): void => void member?.served.cluster.moveLeader(memberIdOn(replaced)).catch(() => undefined);
     if (replaced.member?.isReady) server?.incarnation.deliver(transfer);

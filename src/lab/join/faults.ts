@@ -163,7 +163,7 @@ export class JoinFaults {
     const { counts, network, peers, transportJudge } = this.#stage;
     const { name } = incarnation;
     counts["machines that vanish"]++;
-    this.#stage.annotate(`${name} vanishes`);
+    this.#stage.annotate(`${name} disappears without closing its connections`);
     incarnation.hasVanished = true;
     const reconnect = network.cut((_, to) => to === name);
     this.#endAfter(downMs, reconnect);
@@ -278,7 +278,7 @@ export class JoinFaults {
     if (leader?.server === undefined || member === undefined) return;
     const [replaces, { processId }] = [member.served.memberId, member.peers];
     counts["requests under a running member's URL"]++;
-    this.#stage.annotate(`a twin of ${machine.name} asks to replace it`);
+    this.#stage.annotate(`a duplicate process asks to replace ${machine.name}`);
     judge.noteTwin(replaces, leader.server);
     this.#stage.stranger.requestJoin(leader, { name, peerUrls, processId, replaces, isLearner: false });
   }
@@ -290,7 +290,7 @@ export class JoinFaults {
     const { clusterId, memberId: id } = one.member.served;
     const called = { name: one.name, peerUrls: one.peerUrls, id };
     counts.impostors++;
-    this.#stage.annotate(`an impostor calls ${one.name} as ${other.name}`);
+    this.#stage.annotate(`an impostor connects to ${one.name} as ${other.name}`);
     stranger.intrude({ clusterId, claimed: other.member.served.memberId, called }, this.#random);
     for (const lane of this.#stage.peers.lanesBetween({ from: other.name, to: one.name })) stranger.replay(lane);
   }

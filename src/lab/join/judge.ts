@@ -86,7 +86,7 @@ export class JoinJudge {
     );
     const unaware = ids.find((id) => id !== memberId && !agreeing.some((report) => report.id === id));
     if (unaware !== undefined)
-      broken("all first members agree on their ids", `${name} begins with ids that ${idText(unaware)} has never seen`);
+      broken("all first members agree on their ids", `${name} bootstraps with IDs that ${idText(unaware)} has not confirmed`);
   }
 
   /** Checks that a machine configured for another cluster bootstraps that cluster instead of joining this one. */
@@ -103,13 +103,13 @@ export class JoinJudge {
       cluster !== undefined &&
       members(cluster.membership).includes(nodeIdOf(identity.memberId))
     )
-      broken("only its own cluster removes a member", `${name} gives up its data, although its cluster lists it`);
+      broken("only its own cluster removes a member", `${name} is marked as removed, but is still a member`);
   }
 
   /** Checks that no member reports a diverged log, since a checked cluster never loses committed entries. */
   requireNoFork({ name, directory: { identity } }: JoinMachine): void {
     if (identity?.hasForked && identity.knownInTerm === undefined)
-      broken("only a fork stops a member for good", `${name} claims that its log has forked`);
+      broken("only a fork stops a member for good", `${name} wrongly reports that its log has diverged`);
   }
 
   /** Checks and records an identity that a machine has just written. */
@@ -120,11 +120,11 @@ export class JoinJudge {
     const earlier = this.#takenIds.get(memberId);
     // This is stricter than forbidding votes and acknowledgements under a reused ID, and fails earlier.
     if (earlier !== undefined && earlier.directory !== directory)
-      broken("an id belongs to one disk", `${name} becomes ${member}, as an earlier disk of ${earlier.name} did`);
+      broken("an id belongs to one disk", `${name} reuses the ID of ${member} from a disk of ${earlier.name}`);
     this.#takenIds.set(memberId, { name, directory });
     const cluster = this.clusterOf(clusterId) ?? this.#began(machine, identity);
     if (!cluster.hasEverHad(memberId))
-      broken("clusters never mix", `${name} becomes ${member} of ${idText(clusterId)}, which never had it`);
+      broken("clusters never mix", `${name} becomes ${member} of ${idText(clusterId)}, which never added that member`);
     this.#missedEntries.set(identity, this.#committedAtBoot.get(machine)?.get(cluster) ?? 0);
   }
 
@@ -143,7 +143,7 @@ export class JoinJudge {
     if (lacksIdentity) return wrong("a part of its data is lost");
     if (identity?.memberId !== memberId || cluster?.id !== clusterId) return wrong("that identity isn't on its disk");
     if (identity.isRemoved) return wrong("its disk records its removal");
-    if (identity.doubt === "damaged" || identity.doubt === "unfit") return wrong(`its data is ${identity.doubt}`);
+    if (identity.doubt === "damaged" || identity.doubt === "unfit") return wrong(`it needs replacement (${identity.doubt})`);
     if (identity.doubt === "moved" || identity.leavesEpoch)
       broken("a moved directory leaves its epoch", `${name} starts at a new address, in its old epoch`);
     this.requireVotersStarted(cluster);
@@ -161,13 +161,13 @@ export class JoinJudge {
   /** Checks that a directory that had a generated member ID still has either that ID or an identity file. */
   requireId({ name, directory: { drawnId, identity } }: JoinMachine): void {
     if (drawnId === undefined && identity === undefined)
-      broken("a directory keeps its id", `${name} has deleted its drawn id, but has no identity`);
+      broken("a directory keeps its id", `${name} deleted its generated ID before writing its identity file`);
   }
 
   /** Checks that a member with data never reports being empty, which could make peers bootstrap a new cluster. */
   answered({ name, directory }: JoinMachine, response: Buffer): void {
     if (directory.identity?.firsts.has("a first acknowledgement") && response.includes('"isBlank":true'))
-      broken("a member with data never calls itself blank", `${name} does, although it has acknowledged entries`);
+      broken("a member with data never calls itself blank", `${name} reports no Raft state, although it has acknowledged entries`);
   }
 
   /** Runs a join request handler, and checks that it admits no member if the quorum was already lost. */
@@ -197,7 +197,7 @@ export class JoinJudge {
       .map(memberIdOf)
       .find((voter) => !this.#startedIds.has(voter) && !cluster.beganWith(voter) && !addedByHand.has(voter));
     if (id !== undefined)
-      broken("a newcomer votes only after its start", `member ${idText(id)} has a vote, but has never started`);
+      broken("a newcomer votes only after its start", `member ${idText(id)} is a voter, but has never started`);
   }
 
   #began(machine: JoinMachine, identity: StoredIdentity): ClusterHistory {
@@ -221,14 +221,14 @@ export class JoinJudge {
     const { identity } = rival.directory;
     const { initialPeers } = founder;
     const second = (why: string): never =>
-      broken("there is one cluster", `${founder.name} begins a second cluster, although ${rival.name} ${why}`);
-    // Announcements go to the seeds of the flags and the log, which may both be older than a move.
+      broken("there is one cluster", `${founder.name} bootstraps a second cluster, although ${rival.name} ${why}`);
+    // Announcements go to the addresses in the flags and the log, so they may miss a host that has moved.
     if (founder.peerUrls[0] !== peerUrlOf(founder.name)) return;
     if (identity !== undefined && this.clusterOf(identity.clusterId)?.beganWith(identity.memberId))
-      second("still has the disk with which the first one began");
+      second("is an initial member of the first cluster and still has its disk");
     if (initialPeers.includes(rival.name) && (identity?.sinceMs ?? now) < now - ROUND_MS_MAX)
-      second("is a seed with data");
-    // A rival with an older list of seeds knows at least the first one, whose confirmation is up to one round old.
+      second("is listed in --initial-cluster and has data");
+    // Even an outdated --initial-cluster lists the first host, whose confirmation is at most one round old.
     const isListed = rival.initialPeers.includes(founder.name);
     const listener = isListed ? founder.name : (initialPeers[0] ?? "");
     const sinceMs = now - ANNOUNCED_MS - (isListed ? 0 : ROUND_MS_MAX);
@@ -236,7 +236,7 @@ export class JoinJudge {
     const requestMs = sinceMs - REQUEST_MS_MAX;
     if (peers.tcp.network.calmSinceMs(rival.name, listener) >= requestMs) return;
     if (peers.wasStopped({ from: rival.name, to: listener }, requestMs)) return;
-    second(`runs as a member of the first one, and can reach ${listener}`);
+    second(`runs as a member of the first cluster, and can reach ${listener}`);
   }
 
   /**

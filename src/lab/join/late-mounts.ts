@@ -61,7 +61,7 @@ function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Wait
   yield* wait(stage, LATE_MS_MAX);
   yield* recovery(stage);
   for (const [machine, id] of ids)
-    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its log came in time`);
+    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its WAL disk was mounted in time`);
 }
 
 /**
@@ -80,7 +80,7 @@ export function* mountLogTooLate(scene: Scene): Waiting {
   for (const { start } of boots) start();
   yield* wait(stage, MOUNT_MS - 1000);
   for (const { machine, id } of boots)
-    if (idOn(machine) !== id) broken(RULE, `${machine.name} doesn't wait for the disk of its log`);
+    if (idOn(machine) !== id) broken(RULE, `${machine.name} doesn't wait for its WAL disk`);
   yield* expect(stage, { rule: RULE, expected: "the members without logs are replaced" }, () =>
     boots.every(({ machine }) => machine.member?.isReady),
   );

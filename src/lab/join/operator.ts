@@ -42,7 +42,7 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
       const isListed = leader?.members().some(({ peerUrls }) => peerUrls.join() === machine.peerUrls.join()) ?? true;
       if (!isListed || foreign.length > 1 || !machine.directory.isForeign) return;
       if (stage.nowMs - ledMs > RIVAL_MS_MAX)
-        throw new RuleBroken("liveness", "of two clusters, one is ready", `${machine.name} doesn't notice the other`);
+        throw new RuleBroken("liveness", "of two clusters, one is ready", `${machine.name} has not detected the original cluster`);
     }
     stage.counts["members unready beside another cluster"]++;
   }

@@ -52,7 +52,7 @@ export class StartProbe {
   }
 
   #undecided(cause: UndecidedCause, own: EmptyReport | undefined): void {
-    assert(cause !== "leader-without-auto", "a leader that runs with auto says so");
+    assert(cause !== "leader-without-auto", "the leader reports that it runs with --initial-cluster-state=auto");
     if (cause !== this.#lastCause) this.#count(waitSituation(cause));
     this.#lastCause = cause;
     this.#machine.waitCause = cause;

@@ -59,7 +59,7 @@ export function* rollOutFaultyRelease(scene: Scene): Waiting {
   }
   yield* recovery(stage);
   for (const [machine, id] of ids)
-    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its data was sound`);
+    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its data was intact`);
 }
 
 /** Lowers --cluster-size, kills the surplus machines, waits for their removal, and then restarts them. */
@@ -121,7 +121,7 @@ function* corrupt({ stage }: Scene, machine: JoinMachine): Waiting {
     replica()
       ?.alarms()
       .some(({ type }) => type === "corrupt") ?? true;
-  const expected = `the corrupt member on ${machine.name} has left, and its alarm has ended`;
+  const expected = `the corrupt member on ${machine.name} has left, and its alarm is cleared`;
   for (const _ of expect(stage, { rule: RULE, expected }, () => !isListed() && !hasAlarm())) {
     if (!hasAlarm()) stage.operate({ type: "alarm", action: "activate", alarm, by: "cluster" }, machine);
     yield;
@@ -136,7 +136,7 @@ function* requireWait({ stage, random }: Scene, victims: readonly JoinMachine[],
     const replaced = victims.find((machine, at) => idOn(machine) !== ids[at]);
     if (replaced !== undefined) broken(RULE, `${replaced.name} is replaced, although it must wait: ${cause}`);
   };
-  yield* expect(stage, { rule: RULE, expected: `the members wait: ${cause}` }, () => {
+  yield* expect(stage, { rule: RULE, expected: `the members postpone their repair (${cause})` }, () => {
     requireNotReplaced();
     return victims.every(({ waitCause }) => waitCause === cause);
   });
@@ -150,5 +150,5 @@ function requireCopies({ name, directory: { files } }: JoinMachine, max: number 
     .list(DATA_DIRECTORY)
     .filter((entry) => entry.startsWith("member.") && files.exists(path.join(DATA_DIRECTORY, entry, "identity.json")));
   const isRight = max === undefined ? copies.length >= BUDGET : copies.length === Math.max(1, max);
-  if (!isRight) broken(RULE, `${name} has ${copies.length} old copies, with --max-moved-aside=${max ?? -1}`);
+  if (!isRight) broken(RULE, `${name} has ${copies.length} quarantined directories, with --max-moved-aside=${max ?? -1}`);
 }

@@ -39,7 +39,7 @@ export function* restoreTogether(scene: Scene): Waiting {
   );
   for (const { name, server } of stage.machines) {
     const lost = keys.find((key) => !hasKey(server?.member?.served, key));
-    if (lost !== undefined) broken(ELECTION_RULE, `${name} lacks ${lost}, which a volume had`);
+    if (lost !== undefined) broken(ELECTION_RULE, `${name} lacks key ${lost}, which was on a restored volume`);
   }
 }
 
@@ -55,7 +55,7 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   const isSettled = (machine: JoinMachine): boolean =>
     identityOn(machine)?.forked === true || (stage.plan.hasShortLogs && machine.server?.member?.isReady === true);
   yield* clients.during(
-    expect(stage, { rule: RULE, expected: "the newer members stop" }, () => minority.every(isSettled)),
+    expect(stage, { rule: RULE, expected: "the diverged members stop" }, () => minority.every(isSettled)),
   );
   const forked = minority.filter((machine) => identityOn(machine)?.forked);
   stage.counts["members that fork"] += forked.length;
@@ -67,9 +67,9 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   yield* clients.during(wait(stage, WATCHED_MS));
   yield* clients.awaitWrite();
   for (const machine of forked) {
-    if (machine.server?.member !== undefined) broken(RULE, `${machine.name} still runs its member`);
+    if (machine.server?.member !== undefined) broken(RULE, `${machine.name} is still serving with a diverged log`);
     if (idOn(machine) !== ids.get(machine))
-      broken(RULE, `${machine.name} is replaced, although no one has chosen that`);
+      broken(RULE, `${machine.name} was replaced without an operator's request`);
   }
   if (stage.plan.isAuto) for (const machine of forked) yield* keepClusterData(stage, machine, clients);
 }
@@ -83,7 +83,7 @@ function* keepClusterData(stage: JoinStage, machine: JoinMachine, clients: Clien
     yield;
   }
   if (!machine.directory.files.exists(`${DATA_LAYOUT.member}.forked-${idText(id)}`))
-    broken(RULE, `${machine.name} has not kept its forked data`);
+    broken(RULE, `${machine.name} has not kept its diverged data`);
 }
 
 function* restore({ stage, random, minority, majority }: Scene): Generator<void, Restored> {
@@ -131,7 +131,7 @@ class Clients {
   awaitWrite(): Waiting {
     const before = this.#begun;
     return this.during(
-      expect(this.#stage, { rule: RULE, expected: "the others write" }, () => this.#acknowledged > before),
+      expect(this.#stage, { rule: RULE, expected: "a write succeeds" }, () => this.#acknowledged > before),
     );
   }
 

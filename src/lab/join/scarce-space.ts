@@ -90,7 +90,7 @@ class ScarceSpace {
       files.isFull = true;
       machine.reboot("full disk", this.#random);
       timeline.queue.at(untilMs, () => {
-        this.#stage.annotate(`the disk of ${machine.name} has room`);
+        this.#stage.annotate(`the disk of ${machine.name} has free space again`);
         files.isFull = false;
       });
     }

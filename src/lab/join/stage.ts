@@ -133,7 +133,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   operate(command: MemberCommand, about: JoinMachine, done?: () => void): void {
     const { server, member } = this.leaderOf() ?? {};
     if (server === undefined || member === undefined) return;
-    this.annotate(`${command.type} of ${about.name}, by hand`);
+    this.annotate(`${command.type} of ${about.name} by the operator`);
     server.incarnation.deliver(() => void member.served.execute(command).then(done, () => undefined));
   }
 

@@ -29,7 +29,7 @@ export function* expect(
   const deadlineMs = stage.nowMs + withinMs;
   while (!isDone()) {
     if (stage.nowMs > deadlineMs)
-      throw new RuleBroken("liveness", rule, `the operator waits in vain until ${expected}`);
+      throw new RuleBroken("liveness", rule, `timed out waiting until ${expected}`);
     yield;
   }
 }
