@@ -3,7 +3,7 @@ import { EQUAL_STATES } from "./raft.ts";
 import type { RuleFamily } from "./rule.ts";
 
 export const DATABASE_RULES = {
-  // The naive model, which replays the committed log.
+  // The reference model, which replays the committed log.
   "answers match the model": {
     meaning: "Every command and query returns the same result as in the reference model.",
   },

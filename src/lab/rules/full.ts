@@ -1,4 +1,4 @@
-// The rules of the system `full`, which is judged only by what its clients see.
+// The rules of the simulated system `full`, which are checked only against the results that clients observe.
 import type { RuleFamily } from "./rule.ts";
 
 export const FULL_RULES = {

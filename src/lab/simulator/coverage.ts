@@ -1,5 +1,5 @@
-// Coverage counters: how often runs reached each interesting situation. A run says nothing about a situation that it
-// never reached.
+// Coverage counters, which record how often runs reached each interesting situation. Their names are keys in stored
+// reports, and must not change.
 import { type CallSituation, callSituations } from "./calls/call-coverage.ts";
 
 /** Situations that a campaign should reach at least once. */
@@ -80,8 +80,8 @@ export const situations = [
 ] as const;
 
 /**
- * Unreachable for whole members: they change one member at a time, transfer stores in their own way, and have no client
- * sessions.
+ * The counters that apply only to the system `core`. Database members change one member at a time, have their own
+ * snapshot transfer, and have no client sessions.
  */
 const ofCoreAlone: readonly string[] = [
   "commits by a joint configuration",
@@ -133,10 +133,10 @@ const ofDatabase = [
   "write refused for lack of permission",
 ] as const;
 
-/** As `situations`, where whole members run. */
+/** The counters of the system `members`. */
 export const memberSituations: readonly Situation[] = /* @__PURE__ */ ofMembers();
 
-/** A function, so that a bundle that doesn't use the list leaves out the tables of calls. */
+/** This is a function so that tree shaking can drop the call tables from bundles that don't use the list. */
 function ofMembers(): readonly Situation[] {
   return [...situations.filter((situation) => !ofCoreAlone.includes(situation)), ...ofDatabase, ...callSituations()];
 }
@@ -162,7 +162,7 @@ export class CoverageCounter {
   }
 }
 
-/** The sum of two runs. */
+/** Adds the counters of two runs. */
 export function addCoverage(one: Coverage, other: Coverage): Coverage {
   const sum: Partial<Record<Situation, number>> = { ...one };
   for (const [situation, times] of Object.entries(other)) {

@@ -1,6 +1,6 @@
-// The settings that a seed draws. Each family of faults is enabled in about half of the seeds, and its intensity is
-// drawn over orders of magnitude. So seeds differ in their combinations of faults, not only in their amounts (swarm
-// testing, Groce et al. 2012).
+// Generates the random settings of a run from its seed. Each family of faults is enabled in about half of the seeds,
+// with an intensity that varies over orders of magnitude. Seeds therefore differ in their combination of faults, and
+// not only in the amount (swarm testing, Groce et al. 2012).
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import { logUniform } from "./faults/distributions.ts";
@@ -14,22 +14,22 @@ import {
   type RunSettings,
 } from "./settings.ts";
 
-/** The system under test: the bare core, or whole members of the database. */
+/** The system under test: "core" is Raft with a minimal store, and "members" is the database. */
 export type SystemName = "core" | "members";
 
 const TICK_MS = 50;
 const ELECTION_TICKS = 10;
 const ELECTION_MS = TICK_MS * ELECTION_TICKS;
 
-/** Settings that the caller fixes instead of drawing them. */
+/** Settings that override the seed's random choices. */
 export interface FixedSettings {
-  /** Default: the bare core. */
+  /** Default: "core". */
   readonly system?: SystemName | undefined;
   /** The number of initial voters. The number of spare machines doesn't change. */
   readonly voters?: number | undefined;
 }
 
-/** Draws the settings of a seed. */
+/** Returns the settings of a seed. */
 export function drawSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
   const prng = new Prng(`${seed}/settings`);
   const drawn =
@@ -39,8 +39,8 @@ export function drawSettings(seed: string, { system, voters }: FixedSettings = {
 }
 
 /**
- * Adds calls to whole members. A third of the seeds run with authentication, which needs a recent cluster version, and
- * a fifth with alarms.
+ * Adds random API calls to a database run. A third of the seeds use authentication, which needs a recent cluster
+ * version, and a fifth raise alarms.
  */
 function withCalls(prng: Prng, settings: RunSettings): RunSettings {
   const { database } = settings;
@@ -57,7 +57,8 @@ function withCalls(prng: Prng, settings: RunSettings): RunSettings {
 }
 
 /**
- * Adds episodes of late answers and of stalled disks. Members, which have more kinds of both, get them in more seeds.
+ * Enables delayed responses and stalled disks (see faults/coincidences.ts). Database runs enable them more often,
+ * because they have more variants of both.
  */
 function withCoincidences(prng: Prng, settings: RunSettings): RunSettings {
   const chance = settings.database === undefined ? 0.3 : 0.6;
@@ -67,7 +68,7 @@ function withCoincidences(prng: Prng, settings: RunSettings): RunSettings {
   return { ...settings, rates: { ...settings.rates, ...rates } };
 }
 
-/** Adds death notices to some seeds. Nodes that serve reads by lease must ignore them. */
+/** Enables notifications of dead peers in some seeds. Nodes that serve lease reads must ignore them. */
 function withDeathNotices(prng: Prng, settings: RunSettings): RunSettings {
   if (!prng.chance(settings.raft.leaseReads === true ? 0.1 : 0.3)) return settings;
   const deathNotice = logUniform(prng, { from: ELECTION_MS, to: 20 * ELECTION_MS });
@@ -75,9 +76,9 @@ function withDeathNotices(prng: Prng, settings: RunSettings): RunSettings {
 }
 
 /**
- * Nine in ten clusters expect streams, as the server does; four of them have links of limited bandwidth. The tenth
- * repeats entries after a timeout, as earlier releases do. The network keeps all its faults: safety relies on no
- * stream.
+ * Chooses the transport mode. 90% of the seeds configure Raft for a reliable stream, as the server does, and 40% also
+ * limit the bandwidth. The other 10% resend entries after a timeout, as earlier releases do. The network still loses
+ * and reorders messages in either mode, because safety must not depend on the transport.
  */
 function withStreams(prng: Prng, settings: RunSettings): RunSettings {
   const isNarrow = prng.chance(0.4);
@@ -92,7 +93,7 @@ function resized(settings: RunSettings, voters: number): RunSettings {
   return { ...settings, nodes: all, voters: all.slice(0, voters) };
 }
 
-/** n1, n2, ...; those of members are also their ids, in hexadecimal. */
+/** Returns n1, n2, ... or a1, a2, ... A database member's name is also its ID in hexadecimal. */
 function nodeNames(letter: "n" | "a", count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${letter}${at + 1}`);
 }
@@ -157,8 +158,8 @@ const leaseStresses: readonly {
   readonly rates: Partial<Rates>;
   readonly network?: Partial<NetworkSettings>;
   /**
-   * A minority's clocks are at one end of a wide drift bound, the rest at the other. A slow node wins no election, but
-   * can lead by transfer.
+   * Puts a minority's clocks at the slow end of a wide drift bound, and the rest at the fast end. A slow node never
+   * wins an election, but can become the leader through a transfer.
    */
   readonly farApart?: true;
 }[] = [
@@ -186,7 +187,7 @@ function withCatchUpCheck(prng: Prng, settings: DatabaseRun): DatabaseRun {
   return prng.chance(0.3) ? { ...settings, database: { ...settings.database, checksCatchUp: true } } : settings;
 }
 
-/** No simulated revision has a thousand events. In some seeds, watchers treat small ones as they treat those. */
+/** Simulated revisions are small, so some seeds lower the threshold to exercise the watch code for large revisions. */
 function withLargeRevisions(prng: Prng, settings: RunSettings): RunSettings {
   const { database } = settings;
   if (database === undefined || prng.chance(0.7)) return settings;
@@ -221,7 +222,7 @@ function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseR
 
 type DatabaseRun = RunSettings & Required<Pick<RunSettings, "database">>;
 
-/** Whole members: Raft as the database configures it, with limits so small that rare events become frequent. */
+/** Generates database settings: Raft as the database configures it, with small limits that make rare events common. */
 function drawDatabase(prng: Prng): DatabaseRun {
   const nodes = nodeNames("a", prng.pick([3, 3, 3, 5]) + SPARES);
   const general = drawGeneral(prng);
@@ -270,7 +271,7 @@ function drawDatabase(prng: Prng): DatabaseRun {
       misreading: sometimes(0.3),
       watchers: 3,
       installMs: prng.pick([100, 100, 5000]),
-      // The server's default. A short timeout makes members abandon requests that are still in flight.
+      // 7 s is the server's default. The short timeout makes members abandon requests that are still in flight.
       requestTimeoutMs: prng.pick([7000, 7000, 7000, 7000, 1000]),
       version: prng.pick([1, 2, NEWEST_VERSION, NEWEST_VERSION]),
     },
@@ -305,7 +306,7 @@ function drawRaft(prng: Prng): RunSettings["raft"] {
   };
 }
 
-/** Every clock runs faster than true time by one of the `shares` of the greatest drift. */
+/** Generates clocks that run fast by a fraction of the maximum `drift`, picked at random from `shares`. */
 function drawClocks(
   prng: Prng,
   { nodes, drift, shares }: { nodes: readonly string[]; drift: number; shares: readonly number[] },

@@ -1,6 +1,6 @@
-// The liveness phase of a run. A quorum of the cluster, the core, is healed; the other nodes, the outsiders, may stay
-// faulty. The core must then elect a leader, commit a write, converge on one log and keep its leader, each within a
-// bound.
+// The liveness phase of a run. All faults end for a quorum of the cluster, which this file calls the "core". The other
+// nodes (the "outsiders") may stay faulty. The core must then elect a leader, commit a write, converge on one log and
+// keep its leader, each within a time limit.
 
 import { Prng } from "../../base/index.ts";
 import { isJoint } from "../../raft/index.ts";
@@ -17,39 +17,37 @@ import { RuleBroken } from "./violation.ts";
 import { canDoWithout, type World } from "./world.ts";
 
 /**
- * The election timeouts that a healed core may need apart from replication: 2 for late arrivals, 2 for a stale leader
- * to step down, and 8 rounds of an election of at most 2 each. Split votes are random, so this part is an allowance and
- * no proof.
+ * The time limit for electing a leader, in election timeouts: 2 for delayed messages, 2 for a stale leader to step
+ * down, and 8 election rounds of at most 2 each. Split votes are random, so this is a generous estimate rather than a
+ * proven bound.
  */
 const ELECTED_WITHIN = 20;
 /**
- * The same for convergence: 10 until a leader gives up a store transfer that stalled, 4 for clients, 6 for a pending
- * membership change, and another election if that change removes the leader.
+ * The time limit for convergence, in election timeouts: 10 until a leader aborts a stalled snapshot transfer, 4 for
+ * clients, 6 for a pending membership change, and another election if that change removes the leader.
  */
 const CONVERGED_WITHIN = 20 + ELECTED_WITHIN;
 /**
- * The allowance per entry to replicate. With the smallest limits, eager replication moves one entry per round trip,
- * thrifty one per heartbeat.
+ * The extra time per entry to replicate, in election timeouts. With the smallest limits, "eager" replication sends one
+ * entry per round trip, and "thrifty" replication sends one per heartbeat.
  */
 const ENTRY_BY_ROUND_TRIP = 0.1;
 const ENTRY_BY_HEARTBEAT = 0.6;
 /** Messages in flight at the time of healing, such as a TimeoutNow, arrive within this many election timeouts. */
 const LATE_ARRIVALS = 2;
-/**
- * After healing, clients with connections give up after this many election timeouts: their member may be an outsider.
- */
+/** The clients' timeout in this phase, in election timeouts. It is short because their member may be an outsider. */
 const CLIENTS_WAIT = 4;
-/** After SETTLED_AFTER election timeouts, the leader must stay for CALM more. */
+/** After SETTLED_AFTER election timeouts, the leader must remain unchanged for another CALM election timeouts. */
 const SETTLED_AFTER = 4;
 const CALM = 5;
 /**
- * With limited bandwidth: the election timeouts that a large value needs on a link, and the most that may be sent for
- * it, as a factor.
+ * For runs with limited bandwidth: the transfer time of the large value in election timeouts, and the maximum ratio of
+ * the bytes sent to the value's size.
  */
 const LARGE_WRITE_TAKES = 3;
 const LARGE_WRITE_SENT_MAX = 1.2;
 
-/** No other operation touches it. */
+/** The key for this phase's writes. No other operation uses it. */
 const PROBE_KEY = 65_535;
 
 /** Recovery times of a healed core, in virtual ms since healing. */
@@ -121,11 +119,11 @@ function entryAllowance({ settings }: World): number {
 }
 
 /**
- * Whether a quorum may vote for the log of some node of the core.
+ * Returns whether some core node has a log that is up to date enough to win an election.
  *
- * Example: n3 was promoted from learner to voter, but doesn't know that yet, so it never campaigns. A later leader, now
- * an outsider, gave it an entry that the others lack, so it refuses them its vote. Raft has no remedy until that
- * outsider returns.
+ * Counterexample: n3 was promoted from learner to voter, but doesn't know that yet, so it never campaigns. A later
+ * leader, now an outsider, sent n3 an entry that the others lack, so n3 rejects their vote requests. Raft cannot make
+ * progress until that outsider returns.
  */
 function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
   const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
@@ -199,7 +197,7 @@ function shortestVoterLog(world: World, core: readonly SimulatedMachine[]): numb
 }
 
 /**
- * Draws the outsiders: none in half of the seeds, otherwise as many as leave a quorum of every configuration in use.
+ * Picks the outsiders: none in half of the seeds, otherwise as many as leave a quorum of every configuration in use.
  */
 export function drawOutsiders(
   world: World,
@@ -258,7 +256,7 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
   return cut;
 }
 
-/** A client writes until one of its writes is answered by a cluster that has committed it in the leader's own term. */
+/** Sends writes until an entry of the current leader's term commits. Returns a predicate for that condition. */
 function probe(world: World): () => boolean {
   const { truth } = world.invariants;
   const unit = electionMs(world.settings);
@@ -284,8 +282,8 @@ function probe(world: World): () => boolean {
 }
 
 /**
- * Whether every core member holds and has applied all that is committed, and nothing else, and no change is half done
- * (M7).
+ * Returns a predicate that holds when every core member has exactly the committed log and has applied it, and no
+ * membership change is in progress (M7).
  */
 function converged(world: World, core: readonly SimulatedMachine[]): () => boolean {
   const { truth } = world.invariants;

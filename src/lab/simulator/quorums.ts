@@ -1,4 +1,4 @@
-// Quorums by brute force. They share no arithmetic with src/raft, so that each checks the other.
+// Brute-force quorum calculations. They share no code with src/raft, so that each implementation checks the other.
 import type { Membership } from "../../raft/index.ts";
 
 /** Whether `ids` hold more than half of the voters, of both halves if the configuration is joint. */
@@ -22,7 +22,7 @@ export function subsetsOf<T>(list: readonly T[]): T[][] {
 const ANSWERS_MAX = 10_000;
 const answers = new Map<string, boolean>();
 
-/** Whether one configuration could decide something while the other decides the opposite. */
+/** Returns whether two configurations have quorums with no node in common, which would allow a split brain. */
 export function haveDisjointQuorums(one: Membership, other: Membership): boolean {
   const key = JSON.stringify([one.voters, one.votersOutgoing, other.voters, other.votersOutgoing]);
   const known = answers.get(key);

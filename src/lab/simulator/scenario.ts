@@ -11,8 +11,8 @@ import { replaySchedule, type SeedReport, simulateSeed } from "./simulate-seed.t
 export interface Scenario {
   readonly seed: string;
   /**
-   * `settings.safetyMs` is the length of the safety phase. Rates and shares are ignored, because a replay draws no
-   * faults.
+   * `settings.safetyMs` is the length of the safety phase. Fault rates and probabilities are ignored, because a replay
+   * generates no random faults.
    */
   readonly settings: RunSettings;
   /** Whether a liveness phase follows the safety phase. */
@@ -36,7 +36,7 @@ export function runScenario(
 }
 
 /**
- * `runScenario` without the model oracle, for a bundle that has no room for it. The run and its trace hash are the
+ * Like `runScenario`, but without the model oracle, to keep browser bundles small. The run and its trace hash are the
  * same.
  */
 export function runScenarioWithoutModel({ seed, settings, liveness, decisions }: Scenario): SeedReport {
@@ -44,8 +44,8 @@ export function runScenarioWithoutModel({ seed, settings, liveness, decisions }:
 }
 
 /**
- * The settings that a scenario need not mention: three quick replicas and three clients. Shares and rates are zero, for
- * a scenario draws nothing.
+ * The default settings of a scenario: three fast replicas and three clients. Fault rates and probabilities are zero,
+ * because a scenario lists its faults explicitly.
  */
 export const defaultSettings: RunSettings = {
   nodes: ["n1", "n2", "n3"],
@@ -89,7 +89,7 @@ export const defaultSettings: RunSettings = {
   operationsMin: 0,
 };
 
-/** The defaults for whole members: instant disk work, no watchers, and the database's default limits. */
+/** The defaults for the system `members`: instant disk work, no watchers, and the database's default limits. */
 export const defaultDatabase: DatabaseSettings = {
   limits: {},
   segmentBytes: 65_536,
@@ -101,7 +101,7 @@ export const defaultDatabase: DatabaseSettings = {
   version: NEWEST_VERSION,
 };
 
-/** Resets the settings that only affect random draws. A replay doesn't read them. */
+/** Resets the settings that only affect random choices. A replay doesn't read them. */
 function withoutDraws(settings: RunSettings): RunSettings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
   const { delayMs, bytesPerMs } = settings.network;

@@ -25,26 +25,26 @@ export const heldTypesOfMembers = [
 ] as const satisfies readonly PeerMessage["type"][];
 export type HeldType = (typeof heldTypesOfMembers)[number];
 
-/** The behaviour of the network, for replicas and clients. Shares are from 0 to 1, and times are virtual ms. */
+/** The behaviour of the network, for replicas and clients. Probabilities are from 0 to 1, and times are virtual ms. */
 export interface NetworkSettings {
   /** The delay of a message without a fault. */
   readonly delayMs: number;
   /**
-   * The bandwidth of each link between replicas; absent: unlimited. Delays and faults apply once a message has been
+   * The bandwidth of each link between replicas, unlimited by default. Delays and faults apply after a message has been
    * sent at this rate.
    */
   readonly bytesPerMs?: number;
   readonly loss: number;
   readonly duplication: number;
-  /** This share of the second copies comes up to `heldMaxMs` after the message was sent. */
+  /** The fraction of duplicates that arrive up to `heldMaxMs` after the message was sent. */
   readonly lateCopies?: number;
   /**
-   * This share of messages takes a random time around `jitterMs`, one in a hundred of them twenty times that: they
-   * overtake.
+   * The fraction of messages with a random delay around `jitterMs`, which reorders them. One in a hundred of these
+   * delays is twenty times as long.
    */
   readonly jitter: number;
   readonly jitterMs: number;
-  /** This share is held for up to `heldMaxMs`, or until the next change of leader, and so arrives stale. */
+  /** The fraction of messages that are held for up to `heldMaxMs`, or until the next leader change. */
   readonly holding: number;
   readonly heldMaxMs: number;
   /** All messages of this type are held for `heldMaxMs`, or until they are released. */
@@ -53,11 +53,11 @@ export interface NetworkSettings {
 
 /** The behaviour of a replica's process and disk. Times are virtual ms. */
 export interface ProcessSettings {
-  /** Inputs gather this long before their Ready is taken; 0: a Ready after every input. */
+  /** How long inputs are batched before their Ready is taken. With 0, every input has its own Ready. */
   readonly gatherMs: number;
   readonly syncMs: number;
   readonly applyMs: number;
-  /** This share of syncs and applies takes a random time up to `slowMaxMs`. */
+  /** The fraction of sync and apply steps that take a random time up to `slowMaxMs`. */
   readonly slowness: number;
   readonly slowMaxMs: number;
   /** The maximum number of Readys in progress. */
@@ -66,17 +66,17 @@ export interface ProcessSettings {
   readonly crashAtBoundary: number;
   /** Chance that a sync fails, which stops the process. */
   readonly syncError: number;
-  /** Un-synced writes are lost, kept and torn at random in a crash; otherwise all of them are lost. */
+  /** If true, a crash loses, keeps or tears unsynced writes at random. Otherwise, all of them are lost. */
   readonly tornWrites: boolean;
   readonly downMaxMs: number;
-  /** The state machine survives a crash; otherwise it is built again from the snapshot. */
+  /** Whether the state machine survives a crash. Otherwise, it is rebuilt from the snapshot. */
   readonly stateSurvives: boolean;
   /** A snapshot is taken every `snapshotEvery` applied entries. The log keeps `keepEntries` entries before it. */
   readonly snapshotEvery: number;
   readonly keepEntries: number;
 }
 
-/** The settings of whole members, which the bare core lacks. Times are virtual ms. */
+/** The settings that only the system `members` has. Times are virtual ms. */
 export interface DatabaseSettings {
   readonly limits: Partial<ReplicaLimits>;
   /** Overrides of the limits, by node. */
@@ -87,9 +87,9 @@ export interface DatabaseSettings {
   readonly backgroundMs: number;
   /** How long a commit of the storage engine takes to become durable. */
   readonly flushMs: number;
-  /** Chance that a start reads a wrong bit. */
+  /** The chance of a single-bit read error at startup. */
   readonly misreading: number;
-  /** Clients that watch keys. */
+  /** The number of clients that watch keys. */
   readonly watchers: number;
   /** The delay between the addition of a member and its first start. */
   readonly installMs: number;
@@ -106,9 +106,7 @@ export interface DatabaseSettings {
   readonly checksCatchUp?: boolean;
 }
 
-/**
- * Mean time between two events of a kind over the whole cluster, virtual ms; absent: it does not happen in this seed.
- */
+/** The mean interval between events of each kind, cluster-wide, in virtual ms. An absent kind never occurs. */
 export interface Rates {
   readonly operation: number;
   readonly partition?: number;
@@ -127,7 +125,7 @@ export interface Rates {
   readonly campaign?: number;
   /** Nodes are notified that their leader has died. The notice may be late, or wrong. */
   readonly deathNotice?: number;
-  /** A client takes a lease, and does something with it. */
+  /** A client grants a lease, attaches keys, and then renews or revokes it. */
   readonly lease?: number;
   readonly compaction?: number;
   readonly watch?: number;
@@ -160,8 +158,9 @@ export interface ClientSettings {
   readonly attemptMs: number;
   readonly giveUpMs: number;
   /**
-   * Clients hold connections, and retry only at current members. A machine that is down refuses the connection, a crash
-   * breaks it, and a member reports its own timeout. Absent: in all these cases a client waits for `giveUpMs`.
+   * Whether clients behave as if they had TCP connections: a machine that is down refuses the connection, a crash
+   * breaks it, and a member reports its own timeout. Such clients retry only at current members. By default, a client
+   * waits for `giveUpMs` in all these cases.
    */
   readonly connections?: boolean;
 }
@@ -180,17 +179,17 @@ export interface RunSettings {
   readonly nodes: readonly string[];
   readonly voters: readonly string[];
   readonly raft: Omit<RaftOptions, "id">;
-  /** By node; one that is not named has the true clock. */
+  /** The clock of each node. An unlisted node has an exact clock. */
   readonly clocks: Readonly<Record<string, ClockSettings>>;
   readonly network: NetworkSettings;
   readonly process: ProcessSettings;
-  /** Absent: the bare core runs. */
+  /** If absent, the run simulates only the Raft core. */
   readonly database?: DatabaseSettings;
   readonly clients: ClientSettings;
   readonly rates: Rates;
   /**
-   * The safety phase lasts until `safetyMs` have passed and `operationsMin` operations have got an answer, within a
-   * limit.
+   * The safety phase lasts for `safetyMs`. It is extended, up to a limit, until `operationsMin` operations have
+   * completed.
    */
   readonly safetyMs: number;
   readonly operationsMin: number;

@@ -1,4 +1,4 @@
-// A scenario run in steps, against the same scenario run at once.
+// Compares a scenario that runs incrementally with the same scenario run in one call.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../trace/index.ts";

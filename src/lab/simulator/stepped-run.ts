@@ -50,8 +50,8 @@ export class SteppedRun {
   }
 
   /**
-   * Takes a broken rule that an oracle reports instead of throwing it. The trace gets only the first: the others follow
-   * from it.
+   * Records a violation without ending the run. Only the first violation is traced, because the later ones are its
+   * consequences.
    */
   tolerate(error: Error): void {
     if (!this.#hasTolerated) noteViolation(this.#world, error);

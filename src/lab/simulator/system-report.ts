@@ -10,14 +10,14 @@ import { type Oracle, RuleBroken, type RuleViolation } from "./violation.ts";
 export type AnySystemName = SystemName | "full" | "join";
 
 export interface SystemOptions {
-  /** The size of the cluster. By default, the seed draws it. */
+  /** The size of the cluster. By default, it is derived from the seed. */
   readonly size?: number | undefined;
   /** Receives every event of the run. */
   readonly trace?: ((event: TraceEvent) => void) | undefined;
 }
 
 export interface SystemViolation extends Omit<RuleViolation, "oracle"> {
-  /** Two are particular to `full`: "clients" for its judges, and "exception" for an unexpected error. */
+  /** The system `full` adds two values: "clients" for its client-side checks, and "exception" for unexpected errors. */
   readonly oracle: Oracle | "clients" | "exception";
 }
 
@@ -30,13 +30,13 @@ export interface SystemReport {
   readonly safetyMs: number;
   /** The number of events: timers, arrivals, completed writes. */
   readonly events: number;
-  /** Client operations that began. The system `full` counts only those that got an answer. */
+  /** The number of client operations started. The system `full` counts only those that got a response. */
   readonly operations: number;
   /** Operations that returned a value or a write's result, rather than an error. Absent for `full`. */
   readonly answered?: number;
   /** The number of times that each situation was reached. */
   readonly coverage: Readonly<Record<string, number>>;
-  /** Equal for equal runs, on every machine. */
+  /** A fingerprint of the run, which is the same on every machine. */
   readonly traceHash: string;
   /** Present if a run of `core` or `members` completed its liveness phase. */
   readonly recovery?: Recovery;

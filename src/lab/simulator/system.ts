@@ -1,5 +1,4 @@
-// The interface between the world and the system under test. There are two systems: the bare Raft core, and the whole
-// database.
+// The interface between the simulator and the system under test, which is either the Raft core or the whole database.
 import type { Prng } from "../../base/index.ts";
 import type { Entry, LogIndex, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
@@ -12,15 +11,15 @@ import type { Rates } from "./settings.ts";
 export interface System {
   /** Nodes whose addition, promotion or removal was requested. Each change may still take effect. */
   readonly changing?: { readonly joining: ReadonlySet<string>; readonly leaving: ReadonlySet<string> };
-  /** A machine that has never run. */
+  /** Creates a machine without starting it. */
   machineAt(place: MachineIdentity): SimulatedMachine;
-  /** The machines have been started for the first time. */
+  /** Called after the machines' first start. */
   begin?(): void;
   /** Called when an entry is committed for the first time. */
   committed(entry: Entry): void;
   /** Runs the checks that are too expensive for every event. Throws RuleBroken. */
   sweep(): void;
-  /** A command of the log, for traces. */
+  /** Describes a log command for the trace. */
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation">;
   /**
    * The contents of a running machine's store; undefined if it can't be read now. `before` is the previous result for
@@ -35,10 +34,10 @@ export interface System {
   end?(world: QuiescingWorld, history: ClientHistory): void;
 }
 
-/** A reading holds at most this many keys. */
+/** The maximum number of keys in `StoreContents.values`. */
 export const VALUES_MAX = 8;
 
-/** A state machine after an entry. */
+/** A summary of a state machine's contents at an applied index. */
 export interface StoreContents {
   readonly appliedIndex: LogIndex;
   /** Only the database has revisions. */
@@ -46,7 +45,7 @@ export interface StoreContents {
   /** The first keys in order, with their values. */
   readonly values: readonly (readonly [key: string, value: string])[];
   readonly keyCount: number;
-  /** The writes that were applied since the previous contents, and changed no key. */
+  /** The writes applied since the previous summary that changed no key. */
   readonly ineffective: readonly { readonly index: LogIndex; readonly term: Term }[];
 }
 
@@ -68,10 +67,10 @@ export interface ChaosPorts {
   readonly leader: () => SimulatedMachine | undefined;
 }
 
-/** The world, as the final checks use it. */
+/** The part of the simulation that the final checks use. */
 export interface QuiescingWorld {
   readonly leader: SimulatedMachine | undefined;
-  /** Restarts all outsiders and heals all links. */
+  /** Restarts all nodes that stayed faulty, and heals all links. */
   restoreAll(): void;
   /** Runs for `duration` virtual ms, or until `done` holds. Returns whether it held. */
   run(duration: number, done?: () => boolean): boolean;

@@ -2,8 +2,8 @@
 import type { RuleName } from "../rules/index.ts";
 
 /**
- * The detector of a violation. "ghost" stands for the invariants of invariants/, after the ghost variables of program
- * verification; reports, traces and scenario files store that word.
+ * The checker that detected a violation. "ghost" means the checks in invariants/, and is named after the ghost
+ * variables of program verification. Reports, traces and scenario files store these values.
  */
 export type Oracle = "ghost" | "linearizability" | "state-hash" | "liveness" | "assertion";
 
@@ -12,7 +12,7 @@ export interface RuleViolation {
   readonly oracle: Oracle;
   /** The name of a rule of `lab/rules`, or the message of a failed assertion. */
   readonly rule: string;
-  /** What happened, in words. */
+  /** A human-readable description of the violation. */
   readonly detail: string;
   /** Virtual ms since the run began. */
   readonly at: number;

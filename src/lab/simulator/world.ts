@@ -1,4 +1,4 @@
-// The world of one run: machines, network, clients and oracles, wired together.
+// Wires together the parts of one simulation run: machines, network, clients and checkers.
 
 import type { PeerMessage } from "../../db/replica/index.ts";
 import type { Batch } from "../../db/wal/index.ts";
@@ -74,14 +74,14 @@ export class World
   readonly choices: Choices;
   readonly journal: Journal;
   readonly network: SimulatedNetwork<Carried>;
-  /** Undefined: it is unlimited. */
+  /** Undefined if the bandwidth is unlimited. */
   readonly bandwidth: Bandwidth | undefined;
   readonly invariants: RaftInvariants;
   readonly system: System;
   readonly machines: readonly SimulatedMachine[];
   readonly clients: readonly SimulatedClient[];
   readonly #history: History;
-  /** The clients' operations that have begun, and those that have got an answer. */
+  /** The numbers of client operations that have started, and that have received a result. */
   operations = 0;
   answered = 0;
 
@@ -121,7 +121,7 @@ export class World
     this.invariants.replicas = this.machines;
   }
 
-  /** All machines start. */
+  /** Starts all machines. */
   start(): void {
     for (const machine of this.machines) machine.start();
     this.system.begin?.();
@@ -129,7 +129,8 @@ export class World
 
   /** Runs for `duration` virtual ms, or until `done` holds. Returns whether it held. */
   run(duration: number, done: () => boolean = never): boolean {
-    // Check before the next event: a replay lacks the events that only drew a random number.
+    // Check before running an event, so that a replay stops at the same time. A replay lacks the events that only made
+    // a random choice.
     if (done()) return true;
     const until = this.queue.now + duration;
     while (this.queue.step(until)) {
@@ -148,7 +149,7 @@ export class World
     return found;
   }
 
-  /** The machines that clients know: those of the committed configuration that aren't gone for good. Never empty. */
+  /** The machines that clients use: the committed configuration without retired machines. Never empty. */
   get currentMembers(): readonly SimulatedMachine[] {
     const membership = committedMembership(this.invariants.truth);
     const current = this.machines.filter(({ id, retired }) => !retired && belongsTo(membership, id));
@@ -215,7 +216,7 @@ export class World
       machine.receive(message, { from: this.machines[from], life: sent.life });
   }
 
-  /** No process listens on the machine, so the client learns that this attempt has no effect. */
+  /** Simulates a refused connection, which tells the client that this attempt had no effect. */
   #refuse({ client, seq, attempt }: ClientRequest, machine: number): void {
     this.coverage.note("connections refused");
     const answer = { type: "refused", leader: undefined } as const;

@@ -1,4 +1,4 @@
-// Random calls: their times, their members and their users.
+// Schedules random API calls, and chooses the member and the user for each call.
 import { Prng } from "../../../base/index.ts";
 import { NO_SUCH_USER, ROOT } from "../../../db/auth/index.ts";
 import type { CallPorts } from "../database/observer.ts";
@@ -8,10 +8,7 @@ import { drawSetup, USER_NAMES } from "./draw-auth.ts";
 import { type CallDrawing, COMMANDS, drawCall } from "./draw-calls.ts";
 import { drawFilling } from "./draw-requests.ts";
 
-/**
- * The changes that turn authentication on follow each other at this interval, and are drawn again after the pause if it
- * is still off.
- */
+/** The interval between the commands that enable authentication, and the delay before that setup is retried. */
 const SETUP_STEP_MS = 5;
 const SETUP_PAUSE_MS = 300;
 
@@ -24,7 +21,7 @@ interface Signing {
   readonly rootChance: number;
 }
 
-/** A running member, and the draws for it. */
+/** A running member, with the context for generating calls to it. */
 interface Target extends CallDrawing {
   readonly node: string;
 }
@@ -59,7 +56,7 @@ export class CallChaos {
     };
   }
 
-  /** Mostly a member that knows a leader: at the others, most calls would only wait. */
+  /** Picks a member, usually one that knows the leader, because most calls to other members would just wait. */
   #target(): Target | undefined {
     const target = (this.#prng.chance(0.5) ? this.#leader() : undefined) ?? this.#anyMember();
     return target?.replica.leader !== undefined || this.#prng.chance(0.2) ? target : undefined;
@@ -80,7 +77,7 @@ export class CallChaos {
     });
   }
 
-  /** An operator disarms alarms, and turns authentication on if this seed runs with it. */
+  /** Acts as an operator: disarms alarms, and enables authentication if this seed uses it. */
   #repair(): void {
     const leader = this.#leader();
     if (leader === undefined) return;
@@ -99,7 +96,8 @@ export class CallChaos {
   }
 
   /**
-   * Mostly a user who has just signed in. Some use their last token, have a certificate of no user, or are anonymous.
+   * Picks the caller's credentials: usually a fresh token, but sometimes the user's previous token, a certificate for
+   * an unknown user, or none.
    */
   #drawSigner({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
     const prng = this.#prng;

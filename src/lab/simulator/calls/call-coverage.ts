@@ -1,5 +1,5 @@
-// The coverage counters of calls. They are derived from the tables of the draws, so every kind and every option has
-// one.
+// The coverage counters of API calls. They are derived from the request generators' tables, so every request type and
+// option has a counter.
 import type { AuthRefusal } from "../../../db/auth/index.ts";
 import type { RequestOp } from "../../../db/mvcc/index.ts";
 import type { MemberCommand } from "../../../db/replica/index.ts";
@@ -56,7 +56,7 @@ export function callSituations(): readonly CallSituation[] {
   return namesOf(GROUPS).flatMap((group) => among(group, Object.keys(GROUPS[group])));
 }
 
-/** The counters of a command that was executed, or of a query that was answered. */
+/** Returns the counters to increment for an executed command or query. */
 export function situationsOf(call: MemberCommand | Query): readonly CallSituation[] {
   return [...among("command", [call.type]), ...among("query", [call.type]), ...partsIn(call)];
 }

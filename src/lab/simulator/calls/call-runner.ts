@@ -1,4 +1,4 @@
-// The execution of calls. Commands are proposed, and the model oracle checks their outcomes. Queries are checked in
+// Executes generated calls. Commands are proposed, and the model oracle checks their outcomes. Queries are checked in
 // queries.ts.
 
 import { NO_SUCH_USER, type Principal } from "../../../db/auth/index.ts";
@@ -25,7 +25,7 @@ export class CallRunner {
   readonly #log: ModelLog;
   readonly #ports: CallPorts & { readonly observer: DatabaseObserver };
   readonly #queries: Queries;
-  /** A run without calls counts none of their situations. */
+  /** Whether any call was made. If not, committed commands do not count towards call coverage. */
   #isUsed = false;
 
   constructor(log: ModelLog, ports: CallPorts & { readonly observer: DatabaseObserver }) {
@@ -55,7 +55,7 @@ export class CallRunner {
     );
   }
 
-  /** Rules out the calls that the other checks can't follow. */
+  /** Returns false for calls that must be skipped because the other checkers cannot handle them. */
   #isHarmless(call: MemberCall, running: MemberIncarnation): boolean {
     const { ledger, members, mayChange } = this.#ports;
     switch (call.type) {
@@ -128,7 +128,7 @@ export class CallRunner {
     if (isRenewal) observer.askedToRenew(member, request, id);
     const promisedUntil = leases.until(Number(id));
     waiting.leases.set(request, ({ time }) => {
-      // The answer is rounded down to seconds.
+      // The response is rounded down to seconds.
       const endsBy = world.queue.now + (time === undefined ? 0 : 1000 * (time.remainingSeconds + 1));
       if (endsBy < Math.min(promisedUntil, leases.until(Number(id)))) {
         violated("no lease ends early", `${member.id} gives lease ${id} less time than its holder was promised`);
@@ -140,7 +140,8 @@ export class CallRunner {
   }
 
   /**
-   * The lease has existed with this TTL at some index from `floor` on, and has no more time than a new leader gives it.
+   * Checks that the lease existed with the reported TTL at some index from `floor` on, and that its remaining time does
+   * not exceed that TTL plus the extension after a leader change.
    */
   #requireGranted({ type, id }: LeaseQuery, time: LeaseTtl, floor: LogIndex): void {
     const { grantedSeconds, remainingSeconds } = time;
@@ -173,7 +174,7 @@ function principalAt({ replica }: MemberIncarnation, by: CallRequest["by"]): Pri
   return { name: by.name, since: by.since ?? replica.auth.user(by.name)?.since ?? NO_SUCH_USER };
 }
 
-/** The TTL that a grant gets. */
+/** Returns the effective TTL of a lease grant, or an empty object for any other command. */
 function grantedTtl(command: MemberCommand, electionTimeoutMs: number): { readonly ttlSeconds?: number } {
   if (command.type !== "lease-grant") return {};
   return { ttlSeconds: ordinarySeconds(command.ttlSeconds, electionTimeoutMs) };

@@ -1,18 +1,16 @@
-// Calls: the commands and queries of a member, as plain JSON.
+// Defines calls: the commands and queries that the simulator sends directly to a member, as plain JSON.
 //
-// The simulated clients use single keys, so that their history can be checked for linearizability. Calls cover
-// everything else that a replica can be asked. They reach it without a network, and the model checks every answer.
+// The simulated clients use only single-key operations, so that their history can be checked for linearizability. Calls
+// cover the rest of a replica's API. They bypass the network, and every result is compared with the reference model.
 import { encodeText } from "../../../base/index.ts";
 import type { AuthCommand } from "../../../db/auth/index.ts";
 import type { Command, LeaseId, RangeRequest, TxnRequest, WatchRequest } from "../../../db/mvcc/index.ts";
 import type { ClusterCommand } from "../../../db/replica/index.ts";
 
-/** Calls write only keys from this one on, so that they don't disturb the other checks. They read all keys. */
+/** The lowest key that calls may write, which keeps them away from the other workloads. Calls may read any key. */
 export const FIRST_KEY_OF_CALLS = "x";
 
-/**
- * A request that doesn't go through the log. A serializable one is served at once, the others after a read-index round.
- */
+/** A request that doesn't go through the log. It is served after a ReadIndex round, or immediately if serializable. */
 export type Query = (
   | { readonly type: "range"; readonly request: RangeRequest }
   /** Reads one key every `everyMs`. Unless the cursor `isReleased`, compaction waits for it. */
@@ -27,7 +25,7 @@ export type Query = (
   /** Lists the leases with their keys. */
   | { readonly type: "lease-list" }
   | { readonly type: "lease-keep-alive" | "lease-time-to-live"; readonly id: LeaseId }
-  /** Adds a watcher to the member's one stream of calls, and cancels it after `forMs`. */
+  /** Adds a watcher to the watch stream that all calls at a member share, and cancels it after `forMs`. */
   | { readonly type: "watch"; readonly request: WatchRequest; readonly forMs: number }
   /** Takes a backup, and restores it. */
   | { readonly type: "backup" }
@@ -49,18 +47,18 @@ export type Plain<Value> = Value extends Uint8Array | bigint
       ? { readonly [Name in keyof Value]: Plain<Required<Value>[Name]> }
       : Value;
 
-/** The decision to make a call. */
+/** A call as it is stored in a scenario. */
 export interface CallRequest {
   readonly kind: "call";
   readonly call: Plain<MemberCall>;
-  /** Absent: anonymous. Without `since`, the user signs in at the member just before the call. */
+  /** The caller, or absent for an anonymous call. Without `since`, the user authenticates just before the call. */
   readonly by?: "cluster" | { readonly name: string; readonly since?: number };
 }
 
 const BYTES = ["key", "rangeEnd", "value", "tokenKey"];
 const IDS = ["id", "lease", "memberId"];
 
-/** The call that a JSON form stands for. */
+/** Decodes a call from its JSON form. */
 export function callOf(plain: Plain<MemberCall>): MemberCall {
   return revived(plain, "") as MemberCall;
 }

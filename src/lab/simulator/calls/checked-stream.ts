@@ -6,12 +6,12 @@ import { requireAnswer } from "../invariants/model-difference.ts";
 import { covers } from "../model/key-ranges.ts";
 import type { ModelLog } from "../model/model-log.ts";
 
-/** A watcher asks for progress and reads the stream this often during its life. In between, the stream may fill up. */
+/** The number of times that a watcher requests progress and drains the stream. In between, the stream may fill up. */
 const POLLS = 3;
 
 interface Watcher {
   readonly request: WatchRequest;
-  /** The first revision that it has not heard of. */
+  /** The next revision that the watcher expects. */
   next: number;
 }
 
@@ -34,7 +34,7 @@ export class CheckedStream {
 
   /** Adds a watcher, and cancels it after `forMs`. Throws RuleBroken. */
   watch(request: WatchRequest, forMs: number): void {
-    // A pending response may end a watcher, and free its id.
+    // A pending response may cancel a watcher, and free its ID.
     if (request.watchId !== undefined) this.#take();
     const { revision } = this.#state;
     const refused = this.#refusalOf(request);
@@ -57,7 +57,7 @@ export class CheckedStream {
         this.#take();
       });
     }
-    // Later than the last poll, so that a cancellation meets queued responses.
+    // Cancel some time after the last poll, so that responses may still be queued.
     this.#member.later(this.#running, forMs + forMs / POLLS, () => {
       if (this.#watchers.get(watchId) === watcher && this.#stream.cancel(watchId)) this.#watchers.delete(watchId);
     });

@@ -1,4 +1,4 @@
-// Random changes of users, roles and permissions, by a table that is total by type.
+// Generates random changes to users, roles and permissions. The compiler checks that every type of change is covered.
 import { decodeText } from "../../../base/index.ts";
 import { type AuthChange, type AuthState, type KeyPermission, PERMISSION_TYPES, ROOT } from "../../../db/auth/index.ts";
 import type { Plain } from "./call.ts";
@@ -7,10 +7,10 @@ import { type Drawing, drawEnd, WRITTEN_KEYS } from "./draw-requests.ts";
 /** The users besides root. The first two are created at the start, with the first two roles. */
 export const USER_NAMES = ["bea", "cy", "dé"];
 const ROLE_NAMES = ["wide", "narrow", "extra"];
-/** The changes that are refused until root exists, and has its role. */
+/** The changes that are rejected until the root user exists and has the root role. */
 const NEED_ROOT = ["enable", "enable", "rotate-token-key"] as const;
 
-/** For each change, its weight and its draw. */
+/** The weight and the generator of each type of change. */
 export const AUTH_CHANGES: {
   readonly [Type in AuthChange["type"]]: readonly [number, (drawing: Drawing) => Plain<AuthChange & { type: Type }>];
 } = {
@@ -33,7 +33,8 @@ export const AUTH_CHANGES: {
 };
 
 /**
- * The changes that turn authentication on. A cluster that has no permissions yet gets two users with different ones.
+ * Returns the changes that enable authentication. If no role has permissions yet, also creates two users with different
+ * permissions.
  */
 export function drawSetup(drawing: Drawing, auth: AuthState): readonly Plain<AuthChange>[] {
   const root = auth.user(ROOT);

@@ -1,4 +1,4 @@
-// The tables of all commands and queries. They are total by type, so a new kind doesn't compile until it is drawn.
+// Generates random commands and queries. The tables are exhaustive, so a new type without a generator fails to compile.
 import type { Prng } from "../../../base/index.ts";
 import type { AlarmType, MemberCommand } from "../../../db/replica/index.ts";
 import { attributesOf } from "../database/commands.ts";
@@ -25,7 +25,7 @@ export interface CallDrawing extends Drawing {
   readonly spares: readonly string[];
 }
 
-/** The weight of a kind among the calls, and its draw. A kind without weight has a rate of its own. */
+/** A call type's weight and generator. Types with weight 0 are scheduled separately, at their own rate. */
 type Draw<Type> = readonly [weight: number, draw: (drawing: CallDrawing) => Plain<MemberCall & { type: Type }>];
 
 /** No machine has this id. */
@@ -145,7 +145,7 @@ function drawMember({ prng, replica }: Drawing): string {
   return prng.pick([STRANGER, ...replica.members().map(({ id }) => id.toString(16))]);
 }
 
-/** Adds a spare, or one of the first members again: it is still a member, or is remembered as removed. */
+/** Adds a spare machine, or tries to re-add an initial member that is still present or recorded as removed. */
 function drawAddition({ prng, replica, spares }: CallDrawing): Plain<MemberCall & { type: "member-add" }> {
   const isRemembered = replica.wasRemoved(0xa1n) || (replica.clusterVersion >= 2 && replica.voters().includes(0xa1n));
   const id = isRemembered && prng.chance(0.5) ? "a1" : (spares[0] ?? STRANGER);

@@ -1,5 +1,5 @@
-// Random requests to the store. Every table is total by type, so a new option, target or operation doesn't compile
-// until it is drawn.
+// Generates random store requests. The tables are exhaustive, so a new option, compare target or operation without a
+// generator fails to compile.
 import { decodeText, encodeText, type Prng } from "../../../base/index.ts";
 import type {
   Compare,
@@ -16,23 +16,23 @@ import type {
 import type { Replica } from "../../../db/replica/index.ts";
 import type { Plain } from "./call.ts";
 
-/** The inputs of a draw. It looks at the member that will be called, to aim at the boundaries of its state. */
+/** The inputs of a generator. It inspects the target replica to choose values at the boundaries of its state. */
 export interface Drawing {
   readonly prng: Prng;
   readonly replica: Replica;
 }
 
 /**
- * Few, so that requests collide. They include neighbours, prefixes of each other, bytes above 127, and a length above
- * 127.
+ * A small key set, so that requests conflict. It includes adjacent keys, keys that are prefixes of others, bytes above
+ * 127, and a key longer than 127 bytes.
  */
 export const WRITTEN_KEYS = ["x", "x\0", "xa", "xb", "y", "yé", "z", `é${"long".repeat(32)}`];
 const READ_KEYS = [...WRITTEN_KEYS, "\0", "held b", "k0"];
 const VALUES = ["", "1", "2", "10", "é", "wide".repeat(40)];
-/** These ids differ from those of the lease holders, which count from 1. */
+/** These IDs do not collide with those of the lease workload, which count up from 1. */
 const LEASES = ["1001", "100000002", "7fffffffffffffff", "-5"];
 
-/** For each optional field, its chance and its draw. */
+/** The probability and the generator of each optional field. */
 type Options<Request> = {
   readonly [Name in keyof Request as object extends Pick<Request, Name> ? Name : never]-?: readonly [
     chance: number,
@@ -85,7 +85,7 @@ export const WATCH_OPTIONS: Options<WatchRequest> = {
   noDelete: [0.2, yes],
 };
 
-/** The draw of an operand, given a version of the compared key. */
+/** Generates an operand for each compare target, given the current version of the compared key. */
 export const COMPARE_TARGETS: {
   readonly [Target in Compare["target"]]: (
     drawing: Drawing,
@@ -136,7 +136,7 @@ export function drawPut(drawing: Drawing): Plain<PutRequest> {
   return { key, value, ...options, ...(lease !== undefined && options.ignoreLease !== true && { lease }) };
 }
 
-/** Often of a key with a lease, which it must keep. The largest deltas reach the bounds of a counter. */
+/** Generates an increment, often of a leased key, whose lease must be preserved. The largest deltas test overflow. */
 export function drawIncrement(drawing: Drawing): Plain<IncrementRequest> {
   const { prng } = drawing;
   const leased = WRITTEN_KEYS.filter((key) => drawVersion(drawing, key)?.lease);
@@ -182,7 +182,7 @@ export function drawFilling(drawing: Drawing): Plain<TxnRequest> {
   return { compare: [], success, failure: [] };
 }
 
-/** A transaction whose puts and deletions meet at one key, in any order and in any branch. */
+/** Generates a transaction that both puts and deletes one key, in a random order and in random nested branches. */
 export function drawOverlapping(drawing: Drawing): Plain<TxnRequest> {
   const { prng } = drawing;
   const key = prng.pick(WRITTEN_KEYS);
@@ -215,14 +215,14 @@ export function drawEnd({ prng }: Drawing, key: string): string {
   return prng.pick(["\0", "\0", ...WRITTEN_KEYS.filter((end) => end > key)]);
 }
 
-/** A revision at an end of the history, just outside of it, or within it. */
+/** Picks a revision within the retained history, at one of its boundaries, or just outside it. */
 export function drawRevision({ prng, replica }: Drawing): number {
   const { revision, compactRevision } = replica.watchable.store;
   const within = prng.integer({ from: Math.max(1, compactRevision), to: revision });
   return prng.pick([within, within, near(prng, revision), near(prng, compactRevision)]);
 }
 
-/** Mostly a lease that exists. */
+/** Picks a lease ID, usually of an existing lease. */
 export function drawLease({ prng, replica }: Drawing): string {
   const granted = replica.watchable.store.leases().map(({ id }) => id.toString(16));
   const own = LEASES.filter((id) => granted.includes(id));

@@ -79,8 +79,8 @@ export class Queries {
   }
 
   /**
-   * Compares the verdict that the API would act on. A denied query is served all the same, so that its answer is
-   * compared, too.
+   * Compares the member's authorization decision with the model's. A denied query is still executed, so that its result
+   * is checked too.
    */
   #requireVerdict(query: StoreQuery, { running: { replica }, by }: Asked, where: string): void {
     const { access } = this.#log.at(replica.appliedIndex);
@@ -104,7 +104,7 @@ export class Queries {
     );
   }
 
-  /** Writes, compactions and snapshots between two chunks must not change the answer. */
+  /** Reads a range in chunks. Writes, compactions and snapshots between chunks must not change the result. */
   #stream(
     { request, everyMs, isReleased }: Query & { type: "range-stream" },
     { member, running }: Asked,
@@ -165,7 +165,7 @@ export class Queries {
     requireAnswer(where, finish(store.hashKv(0)), this.#log.hashKv(0, index));
     requireAnswer(where, store.range(ALL_KEYS), this.#log.range(ALL_KEYS, index));
     this.#requireLeases(store, index, where);
-    // A restore signs all users out.
+    // A restore invalidates all tokens, so `since` is not compared.
     const kept = ({ isEnabled, roles, users }: typeof access | AuthState) => ({
       isEnabled,
       roles,

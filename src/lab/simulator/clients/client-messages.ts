@@ -14,8 +14,8 @@ export interface ClientRequest {
 
 export type ClientAnswer =
   /**
-   * A get's value; undefined: the key was never written. `index`: up to where the state that it was read from had been
-   * applied.
+   * The result of a get. `value` is undefined if the key does not exist, and `index` is the applied index at the time
+   * of the read.
    */
   | {
       readonly type: "value";
@@ -24,9 +24,9 @@ export type ClientAnswer =
       /** The store's revision; only the database has one. */
       readonly revision?: number;
     }
-  /** "refused": it found another value than it expected, or nothing to delete, and changed nothing. */
+  /** The result of a write. It is "refused" if a comparison failed or there was nothing to delete. */
   | { readonly type: "written"; readonly result: WriteResult; readonly revision?: number }
-  /** This attempt certainly has no effect. `leader` is a hint for the retry. */
+  /** The attempt was rejected, and definitely has no effect. `leader` is a hint for the retry. */
   | { readonly type: "refused"; readonly leader: string | undefined };
 
 export interface ClientResponse {
@@ -34,7 +34,7 @@ export interface ClientResponse {
   readonly client: number;
   readonly seq: number;
   readonly attempt: number;
-  /** "indeterminate": the member has given up on a write, which may or may not be applied. */
+  /** "indeterminate" means that the member stopped waiting for a write, which may or may not be applied. */
   readonly answer: ClientAnswer | { readonly type: "indeterminate" };
 }
 

@@ -6,8 +6,10 @@ import type { ClientSettings } from "../settings.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "./client-messages.ts";
 
 /**
- * How an operation ended for its client. "answered": with the value read or the write's result. "failed": every attempt
- * was refused, so it had no effect. "unknown": after a timeout or a broken connection.
+ * The outcome of an operation, as its client sees it:
+ * - "answered": the client received the value or the write's result.
+ * - "failed": every attempt was rejected, so the operation had no effect.
+ * - "unknown": the operation timed out, or its connection broke.
  */
 export type OperationOutcome =
   | { readonly type: "answered"; readonly answer: ClientAnswer }
@@ -20,24 +22,24 @@ export interface PendingOperation {
   readonly request: OperationRequest;
   readonly invokedAt: number;
   attempt: number;
-  /** The replica asked last, by number. */
+  /** The number of the replica that received the latest attempt. */
   target: number;
-  /** Attempts that were neither refused nor answered: any of them may take effect at any time. */
+  /** The number of attempts without a response. Any of them may still take effect. */
   open: number;
 }
 
-/** A client's connection to the world. */
+/** A client's interface to the rest of the simulation. */
 export interface ClientPort {
   send(request: ClientRequest, target: number): void;
   invoked(client: SimulatedClient, pending: PendingOperation): void;
   returned(client: SimulatedClient, pending: PendingOperation, outcome: OperationOutcome): void;
-  /** A replica by its id; undefined if there is none. */
+  /** Returns the number of the replica with this ID, or undefined if there is none. */
   numberOf(id: string): number | undefined;
   /** The replica to try after this one, by number. */
   replicaAfter(target: number): number;
 }
 
-/** The backoff after a refusal, as a share of the attempt timeout. */
+/** The backoff after a rejection, as a fraction of the attempt timeout. */
 const BACKOFF_SHARE = 0.1;
 
 export class SimulatedClient {
@@ -45,12 +47,12 @@ export class SimulatedClient {
   readonly name: string;
   /** The last value seen, by key. A cas uses it as the expected value. */
   readonly lastSeen = new Map<number, string>();
-  /** The replica that answered its last operation, by number; undefined if that got no answer. */
+  /** The number of the replica that served the last operation, or undefined if that operation did not complete. */
   answeredBy: number | undefined;
   readonly #settings: ClientSettings;
   readonly #queue: EventQueue;
   readonly #port: ClientPort;
-  /** Whether the store deduplicates writes. If not, a write is retried only after a definite refusal. */
+  /** Whether the store deduplicates writes. If not, a write is retried only after a definite rejection. */
   readonly #repeatsWrites: boolean;
   #pending: PendingOperation | undefined;
   #giveUpMs: number;
@@ -111,7 +113,7 @@ export class SimulatedClient {
     this.#retry(pending, { after: share * attemptMs, target: hinted ?? this.#port.replicaAfter(pending.target) });
   }
 
-  /** A replica has crashed. A write that waits for it ends as unknown, unless a response is on its way. */
+  /** Called when a replica crashes. A write pending there gets an unknown outcome, unless a response is in flight. */
   disconnect(target: number): void {
     const pending = this.#pending;
     if (pending?.target !== target || pending.open === 0 || this.#isRepeatable(pending)) return;
@@ -121,7 +123,7 @@ export class SimulatedClient {
     });
   }
 
-  /** Waits at most `ms` from now on, for the pending operation and for each later one. */
+  /** Lowers the timeout to at most `ms`, for the pending operation and all later operations. */
   shortenTimeout(ms: number): void {
     this.#giveUpMs = Math.min(ms, this.#giveUpMs);
     if (this.#pending !== undefined) this.#giveUpLater(this.#pending);

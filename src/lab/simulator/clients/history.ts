@@ -1,4 +1,4 @@
-// The clients' history, and the linearizability oracle, which judges by that history alone.
+// Records the clients' history, and checks it for linearizability.
 
 import type { LogIndex } from "../../../raft/index.ts";
 import {
@@ -88,7 +88,7 @@ export class History implements ClientHistory {
     acknowledgedIsCommitted(this.#truth, session, `${describeRequest(request)} of ${name}`);
   }
 
-  /** Throws RuleBroken when no order explains what the clients saw. */
+  /** Throws RuleBroken if the history is not linearizable. */
   judge(): void {
     const decided = checkLinearizable(this.operations, (operation) => {
       const session = this.#factsOf.get(operation);
@@ -153,7 +153,7 @@ function describe({ input, returned }: ClientOperation): string {
   return answer.type === "written" ? `${what} -> ${answer.result}` : `${what} -> refused`;
 }
 
-/** An operation in words: cas(k1, a -> b). */
+/** Formats an operation, for example as "cas(k1, a -> b)". */
 export function describeRequest({ kind, key, value, expected }: OperationRequest): string {
   if (kind === "get" || kind === "delete") return `${kind}(k${key})`;
   return kind === "cas" ? `cas(k${key}, ${expected} -> ${value})` : `${kind}(k${key}, ${value})`;

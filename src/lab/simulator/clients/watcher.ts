@@ -15,7 +15,7 @@ import { violated } from "../invariants/ground-truth.ts";
 import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
 import type { Environment } from "../machine/machine.ts";
 
-/** Revision, kind and all fields of the version, as one line. */
+/** An event formatted as one line: its revision, its type and all key-value fields. */
 type EventLine = string;
 
 /** The watch requests in use: all keys, one key, and all keys without deletions. */
@@ -35,10 +35,10 @@ export class SimulatedWatcher {
   /** Events with their previous versions. They are checked at the end, because the ledger may not know them yet. */
   readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
   #next = 2;
-  /** Revisions that were compacted before it saw them. */
+  /** The revision ranges that were compacted before the watcher received them. */
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
   #stream: WatchStream | undefined;
-  /** The store with which it was synced, unless its stream has been full since. */
+  /** The store with which the watcher is synced. Cleared when the stream's buffer fills up. */
   #keptUpWith: Store | undefined;
   #member: SimulatedMember | undefined;
   #process: MemberIncarnation | undefined;
@@ -55,12 +55,12 @@ export class SimulatedWatcher {
     this.#coverage = coverage;
   }
 
-  /** Whether the process that it watches at still runs. */
+  /** Whether the watched member's process is still running. */
   get isConnected(): boolean {
     return this.#process !== undefined && this.#member?.running === this.#process;
   }
 
-  /** Whether it has seen everything up to `revision`. A stream with a small buffer needs several polls for that. */
+  /** Returns whether all events up to `revision` have arrived. With a small stream buffer, that takes several polls. */
   hasSeen(revision: number): boolean {
     return this.#next > revision;
   }
@@ -114,8 +114,8 @@ export class SimulatedWatcher {
   }
 
   /**
-   * Checks that it saw every matching, uncompacted event once and in order, with the correct previous version. Throws
-   * RuleBroken.
+   * Checks that the watcher received every matching, uncompacted event once and in order, with the correct previous
+   * version. Throws RuleBroken.
    */
   judge(): void {
     const expected: EventLine[] = [];

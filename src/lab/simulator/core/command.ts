@@ -7,7 +7,7 @@ export type WriteKind = "put" | "append" | "cas";
 /** One write of one client's session. */
 export interface CoreCommand {
   readonly client: number;
-  /** Grows with every operation of the client; a retry carries the same. */
+  /** Increases with every operation of the client. A retry reuses the number. */
   readonly seq: number;
   readonly kind: WriteKind;
   readonly key: number;

@@ -5,10 +5,10 @@ import type { Snapshot } from "../../../raft/index.ts";
 import { type CrashDamage, type CrashFate, MachineDisk } from "../machine/machine-disk.ts";
 
 const IDENTITY = { clusterId: 1n, memberId: 1n };
-/** Small, so that a run passes many segments. */
+/** Small, so that a run creates many segments. */
 const SEGMENT_BYTES = 4096;
 
-/** One write at a time: `begin...` does everything up to the first sync, `finish` the rest. */
+/** Performs one write at a time. The `begin` methods run up to the first sync, and `finish` completes the write. */
 export class CoreLog {
   readonly #disk = new MachineDisk();
   #wal: Wal | undefined;
@@ -49,12 +49,12 @@ export class CoreLog {
     return true;
   }
 
-  /** The process dies, and perhaps the machine with it. */
+  /** Applies a process crash or a power loss to the disk. */
   crash(fate: CrashFate): CrashDamage {
     return this.#disk.crash(fate);
   }
 
-  /** The disk is lost. */
+  /** Erases the disk. */
   wipe(): void {
     this.#disk.wipe();
   }

@@ -1,4 +1,4 @@
-// The volatile state of a replica of the bare core.
+// The volatile state of a replica in the simulated system `core`, which runs Raft without the database.
 
 import type { Ready, Term } from "../../../raft/index.ts";
 import type { Process, SimulatedMachine } from "../machine/machine.ts";
@@ -20,5 +20,5 @@ export interface PendingReady {
   stage: "handed" | "persisted" | "sent";
 }
 
-/** The machine that it runs on. */
+/** The machine on which a core replica runs. */
 export type CoreMachine = SimulatedMachine<CoreProcess>;

@@ -1,6 +1,6 @@
-// The bare core on a machine: a RaftNode, driven as docs/reference/raft.md describes, with a small store as its state
-// machine. It exercises features that the database never uses: joint consensus, lease reads, and snapshots in several
-// chunks.
+// A replica of the simulated system `core`: a RaftNode, driven as docs/reference/raft.md describes, with a small store
+// as its state machine. It exercises features that the database never uses: joint consensus, lease reads, and snapshots
+// in several chunks.
 import { AssertionError } from "../../../base/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";
 import type { Logger, Message, Snapshot } from "../../../raft/index.ts";
@@ -15,7 +15,7 @@ import type { CoreService } from "./core-service.ts";
 import { KeyValueStore } from "./key-value-store.ts";
 import { CorePipeline, type StateMachineListener } from "./ready-pipeline.ts";
 
-/** Here all messages come from members, and no disk forgets what it has acknowledged: a warning is a bug. */
+/** Treats every warning as a bug, because all messages here come from members and no disk loses synced data. */
 const logger: Logger = {
   info: () => {},
   warn: (line) => {
@@ -90,7 +90,7 @@ export class CoreReplica extends SimulatedMachine<CoreProcess> {
     node.tick(this.clock);
   }
 
-  /** Ticks that were missed follow each other quickly. */
+  /** Returns the time of the next tick. Missed ticks are made up in quick succession. */
   protected nextTick(due: number): number {
     return Math.max(due + this.tickMs, this.clock + 0.1 * this.tickMs);
   }

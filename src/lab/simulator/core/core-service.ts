@@ -1,5 +1,5 @@
-// The client service of the core's replicas. Writes go into the log, reads wait for their read index, and the state
-// machine answers both.
+// Handles client requests at the replicas of the system `core`. Writes go through the log, reads wait for their read
+// index, and the state machine provides the results.
 import type { Entry, ReadState, Term } from "../../../raft/index.ts";
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
 import type { Environment } from "../machine/machine.ts";
@@ -9,7 +9,7 @@ import type { WriteResult } from "./key-value-store.ts";
 
 /** The pending requests of one process. */
 class Waiting {
-  /** By log index: the write that was proposed there, in that term. */
+  /** The pending writes by log index, each with the term in which it was proposed. */
   readonly writes = new Map<number, { readonly term: Term; readonly request: ClientRequest }>();
   readonly reads = new Map<string, ClientRequest>();
 }
@@ -22,13 +22,13 @@ export class CoreService {
     this.#world = world;
   }
 
-  /** A request arrives at a running replica. */
+  /** Handles a request at a running replica. */
   receive(replica: CoreMachine, message: ClientRequest): void {
     if (message.request.kind === "get") this.#read(replica, message);
     else this.#write(replica, message);
   }
 
-  /** The replica's state machine has applied an entry. */
+  /** Responds to the write that waits for an applied entry, if there is one. */
   applied(replica: CoreMachine, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void {
     const { writes } = this.#waitingAt(running);
     if (writes.size === 0) return;
@@ -36,12 +36,12 @@ export class CoreService {
     if (waiting === undefined) return;
     writes.delete(entry.index);
     const { request, term } = waiting;
-    // Another leader's entry took the place, so the one that was proposed here will never be committed.
+    // Another leader's entry has replaced the proposal, which therefore can never commit.
     if (entry.term !== term || result === undefined) this.#refuse(replica, request);
     else this.#answer(replica, request, { type: "written", result });
   }
 
-  /** The replica may serve a read. */
+  /** Serves a read whose read index has been applied, and returns its request. */
   readable(replica: CoreMachine, running: CoreProcess, { context }: ReadState): ClientRequest | undefined {
     const { reads } = this.#waitingAt(running);
     const request = reads.get(context);

@@ -1,4 +1,4 @@
-// The bare core as a system under test, with its invariants of state machines and clients.
+// The simulated system `core`: Raft with a minimal key-value store, and the checks of its state machines and clients.
 
 import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";

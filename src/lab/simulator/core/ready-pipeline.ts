@@ -10,17 +10,17 @@ import { KeyValueStore, type WriteResult } from "./key-value-store.ts";
 
 /** Observes a state machine. Each method is called right after its event. */
 export interface StateMachineListener {
-  /** It begins from the snapshot of its disk. */
+  /** Called when the state machine has been restored from the local snapshot at startup. */
   restored(replica: CoreMachine, running: CoreProcess, snapshot: Snapshot): void;
-  /** It has loaded a snapshot. */
+  /** Called when a snapshot from the leader has been installed. */
   installed(replica: CoreMachine, running: CoreProcess, snapshot: Snapshot): void;
-  /** It has applied an entry; `result` is what a command answered. */
+  /** Called when an entry has been applied. `result` is set if the entry is a command. */
   applied(replica: CoreMachine, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void;
-  /** A read may be served from it now. */
+  /** Called when a read may be served. */
   readable(replica: CoreMachine, running: CoreProcess, read: ReadState): void;
 }
 
-/** One per replica, across restarts. The volatile state is in `running`. */
+/** Each replica has one pipeline, which survives restarts. The volatile state is in `running`. */
 export class CorePipeline {
   readonly #replica: CoreMachine;
   readonly #world: Environment;
@@ -64,7 +64,7 @@ export class CorePipeline {
     this.planHandOut(running);
   }
 
-  /** One write at a time: the end of one begins the next. */
+  /** Starts the next disk write, unless a write is in progress. */
   #writeNext(running: CoreProcess): void {
     if (this.#replica.running !== running || running.writing) return;
     const next = running.pendingReadys.find(({ stage }) => stage === "handed");
@@ -94,7 +94,7 @@ export class CorePipeline {
     const failure = this.#world.choices.syncError(this.#replica.number, n);
     this.#replica.later(running, this.#replica.durationOf("sync", n), () => {
       running.writing = false;
-      // Healing cancels a planned failure.
+      // A planned sync failure is skipped if the fault phase has ended.
       if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isCalm })) {
         done();
         this.#writeNext(running);

@@ -1,4 +1,4 @@
-// Simulated requests as commands of the database, and descriptions of commands for traces.
+// Converts simulated requests to database commands, and formats commands for traces.
 
 import { decodeText, encodeText } from "../../../base/index.ts";
 import { type AuthChange, type KeyPermission, ROOT } from "../../../db/auth/index.ts";
@@ -6,7 +6,7 @@ import type { RequestOp } from "../../../db/mvcc/index.ts";
 import { type MemberAttributes, type MemberCommand, memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
 
-/** The role of Ann. */
+/** The role of the test user "ann". */
 export const ROLE = "writer";
 export const GUARDED_KEY = encodeText("guarded");
 const GUARDED_WRITES: KeyPermission = { type: "write", key: GUARDED_KEY, rangeEnd: new Uint8Array(0) };
@@ -78,7 +78,7 @@ function heldPutOperations({
   return [{ type: "range", request: { key: encodeText(keys[0] ?? ""), revision: pastRevision } }, ...puts];
 }
 
-/** Ann, who has a role without permissions, and root, without whom authentication can't be turned on. */
+/** Enables authentication, with the required root user and a test user "ann" whose role has no permissions. */
 export const USERS: readonly AuthChange[] = [
   { type: "user-add", user: ROOT, passwordHash: "" },
   { type: "user-grant", user: ROOT, role: ROOT },
@@ -91,7 +91,7 @@ export const USERS: readonly AuthChange[] = [
 /** A trace shows only the size of a larger value. */
 const SHOWN_BYTES_MAX = 1000;
 
-/** A command in words, for traces. */
+/** Formats a command for a trace. */
 export function describeCommand(command: MemberCommand): string {
   switch (command.type) {
     case "put":

@@ -7,7 +7,7 @@ import { type StoreContents, VALUES_MAX } from "../system.ts";
 /** As a key, this is the first one. As the end of a range, it means no upper bound. */
 const EVERY_KEY = Uint8Array.of(0);
 
-/** Undefined in the middle of a command. */
+/** Returns the store's contents, or undefined while a command is partly applied. */
 export function memberContents(replica: Replica, before: StoreContents | undefined): StoreContents | undefined {
   const { store } = replica.watchable;
   if (store.phase === "applying") return undefined;
@@ -23,8 +23,8 @@ export function memberContents(replica: Replica, before: StoreContents | undefin
 }
 
 /**
- * The entries whose puts are in none of the new revisions. A failed put goes unreported if an equal one was applied
- * along with it.
+ * Returns the newly applied entries whose puts had no effect. A failed put is missed if an identical put succeeded in
+ * the same interval.
  */
 function ineffectiveSince(
   replica: Replica,

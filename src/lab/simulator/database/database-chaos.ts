@@ -1,10 +1,10 @@
-// Random actions that are specific to whole members: those of lease holders, watchers and an operator.
+// Generates the random actions of lease holders, watchers and an operator for the simulated system `members`.
 import { memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
-/** The keys are shared, so that they go from one lease to another. */
+/** All lease holders share these keys, so that keys move between leases. */
 const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
 const TTL_SECONDS = 4;
 
@@ -42,7 +42,7 @@ export class DatabaseChaos {
     };
   }
 
-  /** The lease may also be the next one. Then "not found" is right now, and wrong later. */
+  /** Renews a recent lease, or the next lease to be granted, for which a delayed "not found" would be wrong. */
   #renewRecentLeaseAt(node: string): void {
     const lease = Math.max(1, this.#leases + this.#ports.prng.integer({ from: -2, to: 1 }));
     this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } });
@@ -87,7 +87,7 @@ export class DatabaseChaos {
     const { prng } = this.#ports;
     if (prng.chance(0.1)) return { kind: "delete-held", from: "held ", to: "held c" };
     const keys = prng.shuffle(HELD_KEYS).slice(0, prng.integer({ from: 1, to: 4 }));
-    // Some are longer than a sector of a disk, so that their records can be torn.
+    // Some values are longer than a disk sector, so that their WAL records can be torn.
     const value = `held ${++this.#values}${prng.chance(0.2) ? " ".repeat(900) : ""}`;
     const holding: { lease?: number | "same" } = {};
     if (prng.chance(0.8)) holding.lease = lease;

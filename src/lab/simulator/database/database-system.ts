@@ -1,4 +1,4 @@
-// The whole database as a system under test: its members, watchers, lease holders and invariants.
+// The simulated system `members`, which tests the database: its members, watchers, lease holders and invariants.
 import { assert, Prng } from "../../../base/index.ts";
 import {
   decodeProposal,
@@ -211,7 +211,7 @@ export class DatabaseSystem implements System, MemberListener {
     if (replica.watchable.store.phase === "applying") coverage.note("command carried out in several turns");
     if (effects.removed) member.retire();
     else if (replica.clusterVersion > member.version) {
-      // An old version exits at commands that it doesn't know.
+      // An old release exits when it encounters commands from a newer cluster version.
       member.crash("meets a newer version", { downMs: OUTDATED_MS, damage: undefined, processOnly: true });
     }
   }
@@ -226,7 +226,7 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  /** After healing, an operator disarms all alarms. */
+  /** Disarms all alarms after the fault phase, as an operator would. */
   #disarm(): void {
     for (const member of this.members) {
       if (!member.isCalm || member.running?.node.role !== "leader") continue;
@@ -256,7 +256,7 @@ export class DatabaseSystem implements System, MemberListener {
     });
   }
 
-  /** Polls the watchers. One whose member is down resumes at a running member. */
+  /** Polls the watchers. A watcher whose member is down resumes at a running member. */
   #watch(): void {
     for (const [number, watcher] of this.watchers.entries()) {
       if (watcher.isConnected) watcher.take();

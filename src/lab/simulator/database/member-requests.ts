@@ -1,5 +1,4 @@
-// The requests of a scenario at members: leases, locks, users, compactions and changes of the membership, and the
-// checks of their answers.
+// Executes a scenario's requests for leases, locks, users, compactions and membership changes, and checks the results.
 import { encodeText } from "../../../base/index.ts";
 import type { ProposalOutcome } from "../../../db/replica/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
@@ -35,7 +34,7 @@ export class MemberRequests {
   readonly #permissions = new Permissions();
   /** The revision at which a lease acquired a lock, by "lock/lease". */
   readonly #lockRevisions = new Map<string, number>();
-  /** When authentication was known to be on. */
+  /** The time at which enabling authentication was acknowledged. */
   #usersSince: number | undefined;
 
   constructor(world: Environment, { members, service, ledger, leases, observer }: DatabaseParts) {
@@ -103,7 +102,7 @@ export class MemberRequests {
     }
   }
 
-  /** Writes as the user ann, if this member knows her. */
+  /** Writes as the test user "ann", if that user exists at this member. */
   #putAsAnn(
     member: SimulatedMember,
     running: MemberIncarnation,
@@ -111,7 +110,7 @@ export class MemberRequests {
   ): void {
     const { replica } = running;
     const ann = replica.auth.user("ann");
-    // The grant of her role may have been lost like any proposal. Then the role's permissions don't apply.
+    // The role grant may have been lost like any other proposal, in which case the role's permissions don't apply.
     if (!ann?.roles.includes(ROLE) || (this.#usersSince ?? askedAt) >= askedAt) return;
     const { since } = ann;
     const request = { key: GUARDED_KEY, value: encodeText(value) };
@@ -152,8 +151,8 @@ export class MemberRequests {
   }
 
   /**
-   * Rules out a removal after which the quorum needs lost disks: the cluster could never recover. Other removals may be
-   * pending. In the worst case those of live members succeed, and those of lost ones don't.
+   * Returns whether the member can be removed without making the quorum depend on lost disks. Assumes the worst case
+   * for other pending removals: those of live members succeed, and those of lost members fail.
    */
   canSpare(id: string, { membership }: MemberIncarnation["node"]): boolean {
     const alive = new Set(this.#members.filter(({ retired }) => !retired).map((member) => member.id));
@@ -168,7 +167,7 @@ export class MemberRequests {
     request: Extract<MemberRequest, { lock: string }>,
   ): void {
     const { lock, lease } = request;
-    // The lease has ended.
+    // The transaction is rejected if the lease has expired.
     const isDone = !("refused" in result) && result.type === "txn" && result.succeeded;
     if (request.kind === "put-locked") {
       const what = `${request.key}=${request.value}`;
@@ -211,7 +210,7 @@ export class MemberRequests {
   }
 }
 
-/** Revoking what isn't granted leaves it revoked. */
+/** Returns whether a permission is now in the requested state. That includes revoking one that was not granted. */
 function isChanged({ result }: Extract<ProposalOutcome, { type: "applied" }>): boolean {
   return !("refused" in result) || result.refused === "permission-not-granted";
 }

@@ -11,8 +11,8 @@ import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 import type { DatabaseObserver } from "./observer.ts";
 
 /**
- * Without connections, a member abandons a write after this share of its client's timeout, in time to report a definite
- * failure.
+ * If `clients.connections` is off, a member abandons a write after this fraction of the client's timeout, which leaves
+ * time to report a definite failure.
  */
 const TIMEOUT_SHARE = 0.8;
 
@@ -21,7 +21,7 @@ export class MemberService {
   signs = false;
   readonly #world: Environment;
   readonly #observer: DatabaseObserver | undefined;
-  /** The request behind each proposal, by the proposal's name in the log. */
+  /** The client request of each proposal, keyed by `proposalName`. */
   readonly #askedFor = new Map<string, ClientRequest>();
 
   constructor(world: Environment, observer: DatabaseObserver | undefined) {
@@ -29,12 +29,12 @@ export class MemberService {
     this.#observer = observer;
   }
 
-  /** The client request behind a command of the log, if there is one. */
+  /** Returns the client request that caused a proposal, if any. */
   requestOf(proposal: string): ClientRequest | undefined {
     return this.#askedFor.get(proposal);
   }
 
-  /** A request arrives at a running member. */
+  /** Handles a client request at a running member. */
   receive(member: SimulatedMember, message: ClientRequest): void {
     const command = commandOf(message.request);
     member.turn((running) => {
@@ -52,20 +52,20 @@ export class MemberService {
     const { reads } = running.waiting;
     if (!reads.has(id) && this.#world.settings.clients.connections === true) {
       member.later(running, member.requestTimeoutMs, () => {
-        // After healing a read stays pending, so that "a healed member answers" notices one that is stuck.
+        // After the fault phase, reads never time out, so that the liveness check can detect a stuck read.
         if (!member.isCalm && reads.delete(id)) running.replica.abandonRead(id);
       });
     }
     const floor = this.#world.invariants.truth.committed.length;
     const serve = (index: LogIndex) => {
       this.#serve(member, running, message);
-      // The store is usually ahead of the read index, which would hide one that is too low.
+      // Check the read index itself: the store is usually ahead of it, which would hide an index that is too low.
       readSeesCommitted({ floor }, { id: member.id, what: `a read of c${message.client + 1}`, index });
     };
     reads.set(id, [...(reads.get(id) ?? []), serve]);
   }
 
-  /** Clients other than ann may do everything. */
+  /** Gives the command full permissions if authentication may be enabled. Only the test user "ann" is restricted. */
   signed(command: MemberCommand): MemberCommand {
     return this.signs ? { ...command, by: "cluster" } : command;
   }
@@ -88,7 +88,7 @@ export class MemberService {
       if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) {
         this.#reportIndeterminate(member, message);
       } else if (outcome.type === "applied" && isAlarmed(outcome.result)) {
-        // The entry had no effect, so a retry is no duplicate.
+        // The entry had no effect, so a retry is not a duplicate.
         const facts = this.#world.operationTable.of(message.client, message.seq);
         delete facts.committedAt;
         delete facts.result;
@@ -107,12 +107,12 @@ export class MemberService {
     });
   }
 
-  /** A client without connections gets no response, and times out. */
+  /** Reports an unknown outcome. If `clients.connections` is off, nothing is sent and the client times out. */
   #reportIndeterminate(member: SimulatedMember, message: ClientRequest): void {
     if (this.#world.settings.clients.connections === true) this.#answer(member, message, { type: "indeterminate" });
   }
 
-  /** Answers a read from the store as it is now. */
+  /** Serves a read from the current state of the store. */
   #serve(member: SimulatedMember, { replica }: MemberIncarnation, message: ClientRequest): void {
     const { client, seq, request } = message;
     const range = { key: keyOf(request) };
@@ -133,8 +133,8 @@ export class MemberService {
 }
 
 /**
- * It was proposed before there were users, and applied when authentication was on. It is in the log, so its client must
- * not repeat it.
+ * Returns whether an anonymous command was rejected because authentication was enabled after it was proposed. The
+ * command is in the log, so its client must not retry it.
  */
 function isUnsigned(result: MemberCommandResult): boolean {
   return "refused" in result && result.refused === "not-signed-in";
@@ -144,7 +144,7 @@ function isAlarmed(result: MemberCommandResult): boolean {
   return "refused" in result && (result.refused === "no-space" || result.refused === "corrupt");
 }
 
-/** A proposal's name in the log. */
+/** Formats a proposal's ID as a map key. */
 export function proposalName(id: { member: bigint; incarnation: number; number: number }): string {
   return `${id.member}/${id.incarnation}/${id.number}`;
 }

@@ -1,4 +1,4 @@
-// A whole member on a simulated machine: the real replica, log and store, driven as the server drives them.
+// A database member on a simulated machine: the real replica, WAL and store, driven as the server drives them.
 import { AssertionError, Prng } from "../../../base/index.ts";
 import {
   Driver,
@@ -37,7 +37,7 @@ import type { DatabaseSettings } from "../settings.ts";
 /** The callbacks of pending requests, by request id. */
 export interface Waiting {
   readonly proposals: Map<RequestId, (outcome: ProposalOutcome) => void>;
-  /** Reads that wait for the same round of messages share a number. */
+  /** Reads that wait for the same ReadIndex round share a request ID. */
   readonly reads: Map<RequestId, readonly ((readIndex: LogIndex) => void)[]>;
   readonly leases: Map<RequestId, (outcome: LeaseOutcome) => void>;
 }
@@ -47,9 +47,9 @@ export interface MemberIncarnation extends Process {
   readonly replica: Replica;
   readonly waiting: Waiting;
   readonly driver: Driver;
-  /** Random for each start; part of the names of its proposals. */
+  /** A random number chosen at each start. It is part of the member's proposal IDs. */
   readonly incarnation: number;
-  /** The latest life of each peer that it has heard from, by number. */
+  /** For each peer number, the newest process of that peer from which a message has arrived. */
   readonly heardFrom: Map<number, number>;
   /**
    * The applied index of the store when it was opened or installed. A store from the leader may be ahead of the log.
@@ -69,13 +69,13 @@ export interface MemberListener {
 
 /** The events of a member that a DatabaseObserver gets. */
 export interface ProcessObserver {
-  /** The member has opened its disk. Its last process with this disk had served clients at `appliedBefore`. */
+  /** Called after recovery. `appliedBefore` is the applied index that the previous process had reached. */
   recovered(member: SimulatedMember, replica: Replica, appliedBefore: LogIndex): void;
   ticked(member: SimulatedMember): void;
   received(member: SimulatedMember, message: PeerMessage): void;
-  /** The member's Raft node has appended a command at `index`; undefined: it has refused the command. */
+  /** Called when the Raft node has appended a command at `index`, or has rejected it if `index` is undefined. */
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void;
-  /** The member has taken the effects of a turn. */
+  /** Called with the effects of each event loop iteration. */
   turned(member: SimulatedMember, effects: Effects): void;
 }
 
@@ -94,13 +94,13 @@ const MAINTENANCE_MS = 1;
 
 export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   readonly memberId: MemberId;
-  /** The newest cluster version that it supports. */
+  /** The newest cluster version that this member supports. */
   version: number;
-  /** It belongs to the cluster, and may start. */
+  /** Whether the member has been added to the cluster, and may therefore start. */
   isInvited: boolean;
   /** The limits that differ from the defaults. */
   readonly limits: Partial<ReplicaLimits>;
-  /** The callbacks of the reads and renewals that were pending when it was healed. */
+  /** The callbacks of the reads and lease renewals that were pending when the fault phase ended. */
   #pendingAtHealing: readonly unknown[] = [];
   readonly #listener: MemberListener;
   readonly #observer: ProcessObserver | undefined;
@@ -108,7 +108,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   readonly #settings: DatabaseSettings;
   readonly #disk = new MachineDisk();
   #engines = new MemoryEngines();
-  /** The applied index at the end of the last turn. It survives a crash, but not the loss of the disk. */
+  /** The applied index after the last event loop iteration. It survives a crash, but not the loss of the disk. */
   #servedIndex: LogIndex = 0;
   readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
   /** The duration and outcome of the next or the pending append. */
@@ -139,8 +139,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   /**
-   * Whether a read or a renewal from before the healing is still pending. The member retries those until they are
-   * answered.
+   * Whether a read or a lease renewal from the fault phase is still pending. The member must retry these requests until
+   * they complete.
    */
   get owesAnswer(): boolean {
     return this.#pendingQueries.some((callback) => this.#pendingAtHealing.includes(callback));
@@ -164,7 +164,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.crash("is upgraded", { downMs: 0, damage: undefined, processOnly: true });
   }
 
-  /** Stops a removed member for good. */
+  /** Stops a removed member permanently. */
   retire(): void {
     this.retired = true;
     this.crash("was removed", { downMs: 0, damage: undefined, processOnly: true });
@@ -175,7 +175,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     change(this.#disk, this.#engines);
   }
 
-  /** Gives a stopped learner an empty disk. That is safe, because no quorum counted its promises. */
+  /** Gives a stopped learner an empty disk. That is safe, because a learner never counts towards a quorum. */
   replaceDisk(): void {
     this.loseDisk();
     this.world.invariants.forget(this.number);
@@ -184,7 +184,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   /**
-   * Each process opens a new connection. Once that is accepted, messages of the sender's earlier processes are dropped.
+   * Delivers a peer message. Each sender process has its own connection, and once a newer connection is accepted,
+   * messages from the sender's earlier processes are dropped.
    */
   receive(message: PeerMessage, { from, life }: MessageOrigin<SimulatedMember>): void {
     this.turn(({ replica, heardFrom }) => {
@@ -231,7 +232,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       node = new WatchedNode({ ...this.nodeListener, proposed }, ...args);
       return node;
     };
-    // The machine's clock runs on while it is down. One start in four has lost its note of the cluster's clock.
+    // The machine's clock keeps running while it is down. In one start in four, the saved cluster time is lost.
     const clock = incarnation % 4 === 0 ? undefined : this.previous?.replica.clockState;
     const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, clock, createNode };
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };

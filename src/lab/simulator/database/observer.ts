@@ -1,5 +1,4 @@
-// The interface of oracles that a run can do without. The playground has none, which keeps their code out of its
-// bundle.
+// The interface of the optional checkers. The playground runs without them, which keeps them out of its bundle.
 import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import type { RequestId } from "../../../db/replica/index.ts";
 import type { Entry } from "../../../raft/index.ts";
@@ -17,20 +16,20 @@ export interface CallPorts {
   readonly members: readonly SimulatedMember[];
   readonly ledger: Ledger;
   readonly leases: LeasePromises;
-  /** Notes that a member may join or leave. False: the cluster might never recover from that. */
+  /** Records a pending membership change. Returns false if the cluster might never recover from the change. */
   readonly mayChange: (request: { readonly kind: string; readonly id: string }, at: MemberIncarnation) => boolean;
 }
 
 /** The calls of a run: see calls/call.ts. */
 export interface Calls {
-  /** Makes a call at a running member, and checks its answer. */
+  /** Makes a call at a running member, and checks its result. */
   make(member: SimulatedMember, request: CallRequest): void;
   chaos(ports: ChaosPorts): SystemFaults["atRates"];
 }
 
-/** Each method is called right after its event, and may throw RuleBroken. Only its calls may change the run. */
+/** Each method is called right after its event, and may throw RuleBroken. Only `calls` may influence the run. */
 export interface DatabaseObserver extends ProcessObserver {
-  /** Called once, before the run. Calls belong to the observer, because only its model can judge their answers. */
+  /** Called once, before the run. The observer provides the calls because checking their results needs its model. */
   calls(ports: CallPorts): Calls;
   /** An entry was committed for the first time. */
   committed(entry: Entry): void;

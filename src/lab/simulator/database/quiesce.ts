@@ -7,12 +7,9 @@ import type { QuiescingWorld } from "../system.ts";
 import { RuleBroken } from "../violation.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
-/**
- * The time within which all leases must be gone. It only ends a run that is stuck: lease-deadlines.ts has the exact
- * bound.
- */
+/** The timeout for all leases to expire. It only stops a stuck run; lease-deadlines.ts checks the exact bound. */
 const LEASES_WITHIN_MS = 60_000;
-/** Leadership transfers continue for this long meanwhile. */
+/** Random leadership transfers continue for this long while the leases expire. */
 const HANDING_OVER_MS = 5000;
 const STEP_MS = 250;
 const AGREED_WITHIN_MS = 60_000;
@@ -45,10 +42,10 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
 }
 
 /**
- * Checks that no healed voter still has a read or a lease renewal from before the healing. Throws RuleBroken.
+ * Checks that no healthy voter still has a pending read or lease renewal from the fault phase. Throws RuleBroken.
  *
- * Call it directly after the liveness phase, which has given these voters a leader for several election timeouts, and
- * so time for many retries. `quiesce` also brings back the members that stayed faulty, and gives them no such time.
+ * Must be called directly after the liveness phase, in which these voters had a leader for long enough to retry many
+ * times. `quiesce` also restores the members that stayed faulty, but does not give them time to retry.
  */
 export function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const voters = leader?.running?.node.membership.voters ?? [];
@@ -81,8 +78,8 @@ function handOver(world: QuiescingWorld, target: SimulatedMember): void {
 }
 
 /**
- * Whether every member is running, has applied all committed entries and has published its name, the log names the
- * first members, and every new voter has its vote.
+ * Returns whether every member is running, has applied all committed entries and has published its name, the bootstrap
+ * entry is applied, and no promotion to voter is pending.
  */
 function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): boolean {
   const committed = leader?.running?.node.commitIndex;

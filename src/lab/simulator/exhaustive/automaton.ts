@@ -1,4 +1,5 @@
-// A replica of the core as an automaton. Each transition is computed once, by running the real node.
+// Models a Raft node as a state machine for the exhaustive search. Each transition is computed once, by running the
+// real node.
 import { assert } from "../../../base/index.ts";
 import {
   type Entry,
@@ -11,11 +12,11 @@ import {
 
 /** An input of one replica. */
 export type AutomatonInput =
-  /** Its timer runs until it starts an election or, on a leader without answers, until it steps down. */
+  /** Advances the timer until the node starts an election or, if it is a leader without responses, steps down. */
   | { readonly type: "timeout" }
   | { readonly type: "message"; readonly message: Message }
   | { readonly type: "proposal" }
-  /** Its process crashes, and starts again from the disk. */
+  /** The process crashes, and restarts from its disk. */
   | { readonly type: "restart" };
 
 interface Disk {
@@ -30,7 +31,7 @@ export interface LocalState {
   readonly term: number;
   readonly isLeader: boolean;
   readonly commitIndex: number;
-  /** Its entries in short: term and kind. */
+  /** The term and type of each log entry. */
   readonly log: readonly string[];
   /** The state that survives a crash. Between two steps, everything is on disk. */
   readonly disk: Disk;
@@ -80,8 +81,8 @@ export class Automaton {
   }
 
   /**
-   * Runs the node. `dies`: its process crashes before anything of this step is on the disk, and starts again. Throws
-   * AssertionError if an invariant of the node breaks.
+   * Computes a transition by running the node. If `dies` is set, the process crashes and restarts before persisting
+   * anything from this step. Throws AssertionError if one of the node's invariants is violated.
    */
   step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Transition {
     const { id } = state;

@@ -3,7 +3,7 @@ import { violated } from "../invariants/ground-truth.ts";
 import type { LocalState } from "./automaton.ts";
 import type { MessageSets } from "./message-sets.ts";
 
-/** An entry that was committed, as LocalState.log writes it. */
+/** A committed entry, in the format of LocalState.log. */
 export interface CommittedLine {
   readonly entry: string;
   /** The term of the replica that was the first to commit it. */
@@ -17,7 +17,7 @@ export interface CheckedState {
   readonly committed: readonly CommittedLine[];
 }
 
-/** Throws RuleBroken. Returns what is committed now. */
+/** Checks the state after `changed` has taken a step, and returns the committed log. Throws RuleBroken. */
 export function requireRules(
   { replicas, messages, committed }: CheckedState,
   changed: LocalState,

@@ -44,7 +44,7 @@ const RESTART = { type: "restart" } as const;
 interface Event {
   readonly place: number;
   readonly input: AutomatonInput;
-  /** The process crashes before anything of this is on its disk. */
+  /** Whether the process crashes before persisting the effects of this input. */
   readonly dies: boolean;
 }
 
@@ -120,7 +120,7 @@ class Search {
     return undefined;
   }
 
-  /** The latest open state. One that was reached with more messages since is skipped. */
+  /** Pops the newest unexpanded state, skipping states that have since been reached with a superset of messages. */
   #next(): State | undefined {
     for (let state = this.#open.pop(); state !== undefined; state = this.#open.pop()) {
       if (this.#reached.get(keyWithoutMessages(state))?.includes(state.messages) === true) return state;
@@ -168,7 +168,7 @@ class Search {
     this.#open.push(state);
   }
 
-  /** The messages, with the answers to all that change nothing else. */
+  /** Adds the responses to all messages that do not change their receiver's state, until a fixed point is reached. */
   #withAnswers({ replicas, at, messages }: Pick<State, "replicas" | "at" | "messages">): bigint {
     let all = messages;
     for (let before = -1n; before !== all; ) {
@@ -211,7 +211,7 @@ function spent({ timeouts, proposals, crashes }: SearchBounds, { input, dies }: 
   };
 }
 
-/** Everything but the messages. The timeouts that are left follow from the time. */
+/** Returns a key for the state without its messages. The number of remaining timeouts follows from the time. */
 function keyWithoutMessages({ replicas, left, committed, at }: State): string {
   const numbers = replicas.map(({ number }) => number);
   return `${numbers.join()} ${at} ${left.proposals} ${left.crashes} ${committed.map(({ entry, term }) => `${entry} ${term}`).join()}`;

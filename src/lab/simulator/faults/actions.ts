@@ -1,4 +1,4 @@
-// The execution of timed actions: client operations, faults and operator requests.
+// Executes timed actions: client operations, faults and operator requests.
 import { changeMembership, isJoint, type Membership, type MembershipChange } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import { isQuorumOf } from "../quorums.ts";
@@ -6,7 +6,7 @@ import * as trace from "../tracing/trace-events.ts";
 import { canDoWithout, NOTED, type World } from "../world.ts";
 import type { Action } from "./decisions.ts";
 
-/** Performs an action. One that is not applicable in the current state is skipped. */
+/** Performs an action, or skips it if it is not applicable in the current state. */
 export function perform(world: World, action: Action): void {
   const { journal, network, coverage } = world;
   if (action.type !== "operation") {
@@ -112,7 +112,7 @@ function ask(
     case "membership":
       machine?.turn(({ node }) => {
         const before = node.membership;
-        // Members change membership by requests. After healing, a change would invalidate the choice of the core.
+        // Database runs use member requests instead. After the fault phase, the healthy quorum must stay fixed.
         if (world.settings.database !== undefined || machine.isCalm || !keepsLiveQuorum(world, before, action.changes))
           return;
         const result = node.proposeMembership(action.changes, machine.clock);

@@ -1,4 +1,4 @@
-// The fault injector of the safety phase. It draws load and faults at random times, and records them as replayable
+// The fault injector of the safety phase. It generates load and faults at random times, and records them as replayable
 // actions.
 
 import { Prng } from "../../../base/index.ts";
@@ -99,8 +99,8 @@ export class Chaos {
   }
 
   /**
-   * Heals a partition under which nothing was committed for a while. A longer outage adds nothing, and its end is a
-   * test too.
+   * Heals a partition if nothing has been committed for a while. A longer outage would test nothing new, whereas the
+   * recovery does.
    */
   #endOutages(): void {
     const { committed } = this.#world.invariants.truth;
@@ -115,13 +115,13 @@ export class Chaos {
     return this.#prng.pick(this.#world.machines.filter(({ isPresent }) => isPresent));
   }
 
-  /** Usually a replica that considers itself the leader, because the others only refuse. */
+  /** Picks a replica, preferring those that consider themselves the leader, because the others reject requests. */
   #likely(): SimulatedMachine {
     const leaders = this.#world.machines.filter(({ running }) => running?.node.role === "leader");
     return leaders.length > 0 && this.#prng.chance(0.8) ? this.#prng.pick(leaders) : this.#anyMachine();
   }
 
-  /** A machine to crash. One that is writing is ten times as likely. */
+  /** Picks a machine to crash. A machine that is writing to its disk is ten times as likely to be picked. */
   #victim(): SimulatedMachine {
     const writing = this.#world.machines.filter(({ isWriting }) => isWriting);
     const others = this.#world.machines.length - writing.length;
@@ -136,7 +136,7 @@ export class Chaos {
     this.#do({ type: "partition", cut });
   }
 
-  /** Replicas are cut off one by one, and come back in another order. */
+  /** Isolates replicas one by one, and reconnects them in a random order. */
   #swizzle(): void {
     const { nodes } = this.#world.settings;
     this.#world.coverage.note("partitions one by one");
@@ -196,7 +196,7 @@ export class Chaos {
       this.#after(after, () => this.#load.operateAt(leader, 1));
   }
 
-  /** Reports an isolated leader as dead. For a while it leads beside its successor, and clients use both. */
+  /** Falsely reports an isolated leader as dead. Two leaders then coexist briefly, and clients use both. */
   #takeForDead(leader: SimulatedMachine): void {
     this.#announceDeath(leader.id);
     const ask = this.#ofSystem?.askReplaced;
@@ -231,7 +231,7 @@ export class Chaos {
     }
   }
 
-  /** A majority, or all at once. */
+  /** Crashes a majority or all of the machines at once. */
   #crashMany(): void {
     const { machines, coverage } = this.#world;
     coverage.note("crashes of many at once");
@@ -247,8 +247,8 @@ export class Chaos {
   }
 
   /**
-   * As when their common host is suspended. The leader keeps its term, but its clock jumps past the deadlines of
-   * leases.
+   * Pauses all machines, as if their shared host were suspended. The leader keeps its term, but its clock jumps past
+   * lease deadlines.
    */
   #pauseAll(): void {
     const { machines, coverage } = this.#world;

@@ -1,6 +1,6 @@
-// The source of all choices about messages and processes: drawn from the seed, or replayed from a list of decisions.
-// The network and the machines use only the `Choices` interface, so they can't distinguish the two. Without `record`, a
-// choice takes no memory.
+// The source of all choices about messages and processes. They are either generated from the seed, or replayed from a
+// list of decisions. The network and the machines use only the `Choices` interface, so they can't distinguish the two.
+// Choices are stored only if `record` is given.
 import { Prng } from "../../../base/index.ts";
 import { electionMs, type RunSettings, usualMs } from "../settings.ts";
 import type { Boundary, Decision, Incident, TimedStep } from "./decisions.ts";
@@ -17,11 +17,11 @@ export interface Death {
 
 export interface Choices {
   /**
-   * The delay of each copy of the n-th message on a link, in ms. Empty: the message is lost. Links and nodes are given
-   * by number.
+   * Returns the delay in ms of each copy of the n-th message on a link. An empty list means that the message is lost.
+   * Links and nodes are identified by number.
    */
   arrivals(link: number, n: number, type: string): readonly number[];
-  /** Whether the message just decided upon is held until the next change of leader, if that comes before it arrives. */
+  /** Whether the message of the last `arrivals` call is held: a leader change then delivers it early. */
   readonly isHeld: boolean;
   /** Records that a held message was released, and its total delay. */
   released(link: number, n: number, arrivesAfter: number): void;
@@ -54,7 +54,7 @@ const WEIGHTS: Partial<Record<Boundary, number>> = {
   "after installing": 100,
 };
 
-/** Choices that depart from the default with the settings' chances. */
+/** Makes random choices with the probabilities in the settings. */
 export class DrawnChoices implements Choices {
   isHeld = false;
   readonly #settings: RunSettings;
@@ -179,19 +179,19 @@ export class DrawnChoices implements Choices {
   }
 }
 
-/** Draws how long a process stays down, and what a crash does to its disk. */
+/** Chooses a random downtime for a crash, and the seed for its effect on the disk. */
 export function drawDeath(prng: Prng, settings: RunSettings): Death {
   const { downMaxMs, tornWrites } = settings.process;
   const atLeast = prng.chance(0.3) ? electionMs(settings) : 0;
   return { downMs: prng.float() * downMaxMs + atLeast, damage: tornWrites ? prng.uint32() : undefined };
 }
 
-/** The fields of a death in a decision. */
+/** Converts crash parameters to the fields of a recorded decision. */
 export function deathFields({ downMs, damage }: Death): { downMs: number; damage?: number } {
   return damage === undefined ? { downMs } : { downMs, damage };
 }
 
-/** Choices that follow a list, and take the default where it says nothing. */
+/** Replays recorded decisions, and uses the fault-free default for everything else. */
 export class ReplayedChoices implements Choices {
   readonly isHeld = false;
   readonly #settings: RunSettings;
@@ -274,7 +274,7 @@ export class ReplayedChoices implements Choices {
   }
 }
 
-/** "n1>n2" */
+/** Formats a link number as a name such as "n1>n2". */
 function linkName(names: EndpointNames, link: number): string {
   return `${names[Math.floor(link / names.length)]}>${names[link % names.length]}`;
 }

@@ -1,7 +1,9 @@
-// Coincidences that independent faults rarely produce: late answers, and commits that outrun a disk.
+// Injects combinations of events that independent faults rarely produce: stale responses, and commits that get ahead of
+// a stalled disk.
 //
-// Each is an episode of ordinary actions. It delays one thing, keeps clients busy there, and changes the cluster
-// meanwhile. It then waits for the state in which the delay is most dangerous. Only the actions are recorded, so a
+// Each combination is a scripted sequence (episode) of ordinary actions. It delays one message type or disk operation,
+// keeps sending client requests to the affected replica, and meanwhile disrupts the cluster, for example by replacing
+// the leader. It then waits for the state in which the delay is most dangerous. Only the actions are recorded, so a
 // replay doesn't run this code.
 import type { Prng } from "../../../base/index.ts";
 import type { SimulatedMachine } from "../machine/machine.ts";
@@ -15,7 +17,7 @@ import type { Load } from "./load.ts";
 /** The operations that an episode can use. */
 export interface EpisodePorts extends ChaosPorts {
   readonly load: Load;
-  /** Sends a request about a lease to a member. Absent for the core. */
+  /** Sends a lease request to a member. Undefined in the system `core`. */
   readonly askAboutLease: ((member: SimulatedMachine) => void) | undefined;
   readonly announceDeath: (dead: string) => void;
 }
@@ -27,7 +29,7 @@ interface Delay {
   readonly requests: "reads" | "writes" | "leases";
 }
 
-/** Repeated rows are drawn more often. */
+/** Some rows are repeated to make them more likely. */
 const DELAYS: readonly Delay[] = [
   { message: "ReadIndexResponse", at: "follower", requests: "reads" },
   { message: "ReadIndexResponse", at: "follower", requests: "reads" },
@@ -57,7 +59,7 @@ type Upset = "retry" | "transfer" | "isolate" | "mute" | "restart";
 const UPSETS: readonly Upset[] = ["retry", "transfer", "transfer", "isolate", "isolate", "isolate", "restart"];
 const UPSETS_OF_FOLLOWERS: readonly Upset[] = ["retry", "transfer", "isolate", "restart", "restart"];
 
-/** The kinds of work that stall together. One that stalls alone is overtaken by the others. */
+/** The sets of disk operations to stall together. Operations that are not stalled overtake those that are. */
 const STALLS: readonly (readonly TimedStep[])[] = [["sync"], ["sync"], ["sync"], ["apply"]];
 const STALLS_OF_MEMBERS: readonly (readonly TimedStep[])[] = [
   ["sync"],
@@ -70,7 +72,7 @@ const STALLS_OF_MEMBERS: readonly (readonly TimedStep[])[] = [
 
 /** An episode acts about this often per election timeout. */
 const STEPS_PER_TIMEOUT = 10;
-/** An episode waits at most this many election timeouts for its moment. */
+/** The maximum number of election timeouts that an episode waits for its disruption to take effect. */
 const WAIT_MAX = 3;
 
 /** The two replicas that an episode is about. */
@@ -103,7 +105,8 @@ export class Coincidences {
     this.#isHolding = true;
     const delay = this.#prng.pick(this.#isCore ? DELAYS : DELAYS_OF_MEMBERS);
     const upset = this.#prng.pick(delay.at === "leader" ? UPSETS : UPSETS_OF_FOLLOWERS);
-    // Each process numbers its requests from 1. So the numbers of two processes collide only if both are young.
+    // Each process numbers its requests from 1. Restart the follower first, so that the request IDs from before and
+    // after the next restart are likely to collide.
     if (upset === "restart" && delay.at === "follower") this.#restart(pair.follower);
     const isReady = () => pair[delay.at].running?.node.leader !== undefined;
     this.#repeat(nothing, { forMs: this.#election, until: isReady }, () => this.#hold(pair, delay, upset));
@@ -161,7 +164,8 @@ export class Coincidences {
   }
 
   /**
-   * Sends a request that causes the held message. Writes go on at the present leader, so that old answers become wrong.
+   * Sends a request that triggers the held message type. Also writes to the current leader, so that the held responses
+   * become stale.
    */
   #ask({ leader, follower }: Pair, { message, requests }: Delay): void {
     const { load, askAboutLease } = this.#ports;
@@ -201,12 +205,12 @@ export class Coincidences {
     }
   }
 
-  /** Releases the held messages a few at a time, so that each meets other pending requests, and at last the rest. */
+  /** Releases the held messages in small batches between new requests, and finally releases all the rest. */
   #trickle(pair: Pair, delay: Delay, done: () => void): void {
     const receiver = pair[delay.at];
     const node = receiver.id;
     const forMs = this.#prng.float() * this.#election;
-    // An answer that is too old does harm only at a replica that lags.
+    // A stale response is harmful only at a lagging replica.
     if (delay.at === "follower" && this.#prng.chance(0.5))
       this.#ports.do({ type: "stall", node, steps: ["sync"], ms: forMs });
     const step = () => {
@@ -227,7 +231,8 @@ export class Coincidences {
   }
 
   /**
-   * A leader refuses proposals while it hands over. If the target doesn't hear of that, the leader goes on in its term.
+   * Makes the leader reject proposals without losing its term, by starting a leadership transfer to an unreachable
+   * target.
    */
   #failToTransfer({ leader, follower }: Pair): void {
     const target = this.#world.currentMembers.find((member) => member !== leader && member !== follower);
@@ -237,8 +242,8 @@ export class Coincidences {
   }
 
   /**
-   * Cuts a leader off, and returns a function that heals the network. If it is taken for dead, it leads beside its
-   * successor.
+   * Partitions a leader, and returns a function that heals the network. The leader may also be reported as dead, so
+   * that a successor is elected before it steps down.
    */
   #cutOff({ id }: SimulatedMachine, { hears }: { hears: boolean }): () => void {
     const cut = linksWhere(this.#world.settings.nodes, (from, to) => from === id || (to === id && !hears));
@@ -247,7 +252,7 @@ export class Coincidences {
     return () => this.#ports.do({ type: "partition", cut: [] });
   }
 
-  /** A short outage. Half of them lose every unsynced write. */
+  /** Crashes a machine briefly. Half of these crashes lose every unsynced write. */
   #restart({ id: node }: SimulatedMachine): void {
     const damage = this.#prng.chance(0.5) ? { damage: this.#prng.uint32() } : {};
     this.#ports.do({ type: "crash", node, downMs: 0.3 * this.#prng.float() * this.#election, ...damage });

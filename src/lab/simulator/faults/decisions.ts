@@ -1,6 +1,6 @@
 // Decisions: everything that a seed chooses after the settings, as plain JSON.
 //
-// A run is determined by its settings, its seed (each node draws its own election timeouts) and its decisions. Every
+// A run is determined by its settings, its seed (each node picks its own election timeouts) and its decisions. Every
 // decision is a departure from a default: without decisions there are no requests and no faults, and every message
 // takes `delayMs`. So any subset of a recorded list is a valid run, which is what shrinking relies on. A decision about
 // an event that doesn't occur, such as the 90th message on a link that carries 50, is skipped.
@@ -50,7 +50,7 @@ export type MemberRequest =
   | { readonly kind: "compact"; readonly revision: number }
   /** Creates the user ann, and turns authentication on. */
   | { readonly kind: "users" }
-  /** Ann may write the key "guarded", or no longer. */
+  /** Grants or revokes the user ann's permission to write the key "guarded". */
   | { readonly kind: "permission"; readonly isAllowed: boolean }
   | { readonly kind: "put-as-ann"; readonly value: string }
   | { readonly kind: "member-add"; readonly id: string; readonly isLearner: boolean }
@@ -65,18 +65,18 @@ export type Action = { readonly at: number } & (
    * unsynced writes survive. Without it, power is lost, and none survive.
    */
   | { readonly type: "crash"; readonly node: string; readonly downMs: number; readonly damage?: number }
-  /** The process dies and its disk with it; the id never comes back. */
+  /** Kills the process and erases its disk. The node never restarts. */
   | { readonly type: "wipe"; readonly node: string }
   | { readonly type: "pause"; readonly node: string; readonly ms: number }
-  /** From now on exactly these links ("n1>n2") carry nothing; the empty list heals the network. */
+  /** Replaces the set of cut links ("n1>n2"). An empty list heals the network. */
   | { readonly type: "partition"; readonly cut: readonly string[] }
   /** Messages on the link are delayed until the clog ends. */
   | { readonly type: "clog"; readonly link: string; readonly ms: number }
-  /** From now on messages of this type wait at the node. A node has one hold at a time. */
+  /** Holds back messages of this type at the receiving node. A node has at most one hold at a time. */
   | { readonly type: "hold"; readonly node: string; readonly message: HoldableType }
-  /** The node gets the oldest `count` of its held messages. Without `count` it gets all, and the hold ends. */
+  /** Delivers the oldest `count` held messages. Without `count`, delivers all of them and ends the hold. */
   | { readonly type: "release"; readonly node: string; readonly count?: number }
-  /** No step of these kinds that the node begins within `ms` completes before then. A crash ends the stall. */
+  /** Blocks newly started steps of these kinds until `ms` from now. A crash ends the stall. */
   | { readonly type: "stall"; readonly node: string; readonly steps: readonly TimedStep[]; readonly ms: number }
   | { readonly type: "membership"; readonly node: string; readonly changes: readonly MembershipChange[] }
   | { readonly type: "transfer"; readonly node: string; readonly target: string }
@@ -90,7 +90,7 @@ export type Action = { readonly at: number } & (
   | { readonly type: "upgrade"; readonly node: string }
 );
 
-/** The messages that a hold can delay. Each answer names its request. */
+/** The message types that can be held. Each response type maps to its request type. */
 export const REQUEST_OF = {
   AppendEntries: undefined,
   AppendEntriesResponse: "AppendEntries",
@@ -129,7 +129,7 @@ export function isBoundary(why: string): why is Boundary {
   return boundaries.some((boundary) => boundary === why);
 }
 
-/** The steps of a machine that take time: of the core "sync" and "apply", of the database all but "apply". */
+/** The operations that take virtual time. `core` uses "sync" and "apply", and `members` uses all but "apply". */
 export type TimedStep = "sync" | "apply" | "background" | "flush";
 
 /** A fault of the n-th event of its kind, counted from 1 over the whole run. */
@@ -182,7 +182,7 @@ export type OutsiderState = "down" | "isolated" | "deaf" | "mute";
 /** One choice that departs from the default. */
 export type Decision = Action | Incident | Outsiders;
 
-/** Whether a decision has a time of its own. */
+/** Returns whether a decision is a timed action. */
 export function isAction(decision: Decision): decision is Action {
   return "at" in decision;
 }

@@ -30,7 +30,7 @@ export function heavyTailed(prng: Prng, typical: number): number {
   return prng.chance(0.01) ? usual * 20 : usual;
 }
 
-/** ln(x) for 0 < x <= 1, by halving the exponent away and the series of artanh. */
+/** Computes ln(x) for 0 < x <= 1, by scaling x into [0.5, 1] and summing the artanh series. */
 function naturalLogarithm(x: number): number {
   let mantissa = x;
   let halvings = 0;

@@ -1,8 +1,8 @@
-// The load of the safety phase: which client sends which operation to which replica.
+// Generates the client load of the safety phase: which client sends which operation to which replica.
 //
-// An operation without an answer checks little, so clients behave as real ones do. They use current members, stay with
-// one that answers, and send no more writes to one that hangs. Some still go to any replica that considers itself the
-// leader, isolated or not.
+// An operation without a response tests little, so clients behave like real clients. They use current members, prefer
+// the member that last responded, and stop sending writes to a member that hangs. Some requests still go to any replica
+// that considers itself the leader, even if it is isolated.
 import type { Prng } from "../../../base/index.ts";
 import type { SimulatedClient } from "../clients/client.ts";
 import type { SimulatedMachine } from "../machine/machine.ts";
@@ -13,7 +13,7 @@ import type { OperationRequest } from "./decisions.ts";
 
 /** A replica hangs if a write has waited there for this many election timeouts. */
 const HANGS_AFTER = 0.5;
-/** The operations that start at once after an outage. */
+/** The number of operations to start at once when catching up after an outage. */
 const CATCHING_UP = 3;
 /** The ordinary load leaves this many clients idle, for faults that need a request at a certain moment. */
 const RESERVED = 2;
@@ -23,7 +23,7 @@ export class Load {
   readonly #prng: Prng;
   readonly #do: ChaosPorts["do"];
   #values = 0;
-  /** The answers of the run at the previous `operate`. */
+  /** The number of completed operations at the previous call of `operate`. */
   #answered = 0;
 
   constructor(world: World, ports: ChaosPorts) {
@@ -32,7 +32,7 @@ export class Load {
     this.#do = ports.do;
   }
 
-  /** Starts an operation. A run that is behind its minimum of answers catches up while the cluster answers. */
+  /** Starts an operation, or several if the run is behind its target of completed operations and the cluster is up. */
   operate(): void {
     const { answered, queue, settings } = this.#world;
     const isBehind = answered < (settings.operationsMin * queue.now) / settings.safetyMs;
@@ -42,7 +42,8 @@ export class Load {
   }
 
   /**
-   * An idle client starts an operation at `replica`, or at one of its choice. `reads`: the chance that it is a read.
+   * Makes an idle client start an operation at `replica`, or at a random replica if that is undefined. `reads` is the
+   * probability of a read.
    */
   operateAt(replica: SimulatedMachine | undefined, reads: number): void {
     const idle = this.#world.clients.filter(({ isIdle }) => isIdle);
@@ -59,7 +60,7 @@ export class Load {
   #targetOf({ answeredBy }: SimulatedClient): SimulatedMachine {
     const { machines, currentMembers, settings } = this.#world;
     const leaders = machines.filter(({ running }) => running?.node.role === "leader");
-    // Followers of the core refuse writes; those of the database forward them.
+    // In the system `core`, followers reject writes. In the database, they forward them.
     const leaderShare = settings.database === undefined ? 0.8 : 0.4;
     if (leaders.length > 0 && this.#prng.chance(leaderShare)) return this.#prng.pick(leaders);
     const last = currentMembers.find(({ number }) => number === answeredBy);

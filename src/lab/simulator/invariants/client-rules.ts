@@ -8,19 +8,19 @@ import { type GroundTruth, keyOf, violated } from "./ground-truth.ts";
 
 /** The ground truth about one client operation. */
 export interface OperationFacts {
-  /** The commit index when it began. */
+  /** The commit index when the operation was invoked. */
   readonly floor: LogIndex;
   /** The index of a write's first commit, or of the state that a read was served from. */
   committedAt?: LogIndex;
-  /** The result at the first replica that applied it. */
+  /** The result at the first replica that applied the operation. */
   result?: WriteResult;
   /** The client got a definite failure. */
   failed?: boolean;
 }
 
 /**
- * The index at which an operation took effect. Undefined if it had none, even though it may be committed: its client
- * had moved on to the next operation, or no state machine has applied it.
+ * Returns the index at which an operation took effect. Even a committed write yields undefined if it was superseded by
+ * its client's next write, or if no state machine has applied it.
  */
 export function tookEffectAt(
   { committedAt, result }: OperationFacts,
@@ -84,7 +84,7 @@ export function answersAlike(
   }
 }
 
-/** L2: what was acknowledged is committed. */
+/** L2: an acknowledged write is committed. */
 export function acknowledgedIsCommitted(
   { committed }: GroundTruth,
   { committedAt }: OperationFacts,

@@ -1,4 +1,5 @@
-// The invariants of terms, votes and leaders (§5.2, §5.4.1), and of the promises in messages.
+// Checks the invariants of terms, votes and leaders (§5.2, §5.4.1), and that state is durable before a message confirms
+// it.
 import { durabilityPromisedBy, type HardState, type Message } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
 import { type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
@@ -75,7 +76,7 @@ export function remembersAcrossRestart(
   }
 }
 
-/** R2, R3, D1: a restart finds the term and the vote that a sync has confirmed. */
+/** R2, R3, D1: recovery finds the last synced term and vote. */
 export function findsItsPromises(
   { hardStates }: GroundTruth,
   { id, number }: WatchedReplica,
@@ -125,13 +126,13 @@ export function repeatsItsVote(
   const { node, handed } = running;
   const { term, from, lastLogIndex: index, lastLogTerm } = request;
   const asked = request.to === id && term === node.term && message.to === from && node.votedFor === from;
-  // A leader has been elected meanwhile, or has lengthened the log: then the vote is of no use any more.
+  // The vote no longer matters if a leader has been elected, or has extended the log, in the meantime.
   if (!asked || node.leader !== undefined || handed.lastTerm > lastLogTerm) return;
   if (handed.lastTerm === lastLogTerm && handed.lastIndex > index) return;
   violated("R2 a vote is repeated", `${id} refused ${from} the vote that it had given it in term ${term}`);
 }
 
-/** R22, §8: without a lease, a leader answers a read at once only if it forms a quorum with the node that asks. */
+/** R22, §8: without a lease, a leader may confirm a read immediately only if it forms a quorum with the requester. */
 export function confirmsReads(
   { id }: WatchedReplica,
   { node }: ObservedNode,
@@ -144,14 +145,14 @@ export function confirmsReads(
     violated("R22 a quorum confirms a read", `${id} answered a read of ${from} at once, but the two are no quorum`);
 }
 
-/** Notes where a candidate's log ends; it does not change while it is a candidate. */
+/** Records the end of a candidate's log, which cannot change during the candidacy. */
 export function noteCandidate(truth: GroundTruth, { number }: WatchedReplica, message: Message): void {
   if (message.type !== "RequestVote") return;
   const { lastLogIndex: lastIndex, lastLogTerm: lastTerm, term } = message;
   truth.candidateLogs.set(keyOf(term, number), { lastIndex, lastTerm });
 }
 
-/** R18: a message of an older term changes no state; it is only answered. */
+/** R18: a message from an older term may cause a response, but no state change. */
 export function staleMessagesChangeNothing(
   { matches, numbers }: GroundTruth,
   { id }: WatchedReplica,
@@ -174,8 +175,7 @@ export function staleMessagesChangeNothing(
 }
 
 /**
- * R18, R11, Figure 2: a message's term is one that its sender has reached, and what it promises is durable before it
- * leaves.
+ * R18, R11, Figure 2: the sender has reached the message's term, and has persisted the state that the message confirms.
  */
 export function promisesAreDurable({ id, durable, running }: WatchedReplica, message: Message): void {
   const term = running?.node.term ?? 0;
@@ -189,12 +189,12 @@ export function promisesAreDurable({ id, durable, running }: WatchedReplica, mes
   if (promise === undefined) return;
   const { currentTerm = 0, votedFor } = durable.hardState ?? {};
   if (currentTerm < promise.term) broken(message, `its durable term is ${currentTerm}`);
-  // A promise of an earlier term is void: a later leader may have replaced those entries before they were written.
+  // Skip messages from an earlier term: a later leader may have replaced their entries before they were written.
   if (currentTerm > promise.term) return;
   if (promise.votedFor !== undefined && promise.votedFor !== votedFor) {
     broken(message, `its durable vote is for ${votedFor ?? "nobody"}`);
   }
-  // So is that of a former candidate: it can't win any more, and its term's leader may have truncated its log.
+  // Also skip a former candidate's request: it can no longer win, and the term's leader may have truncated its log.
   const campaigns = running?.node.role === "candidate" && term === message.term;
   if (message.type === "RequestVote" && !campaigns) return;
   if ((promise.lastIndex ?? 0) > durable.log.lastIndex) {

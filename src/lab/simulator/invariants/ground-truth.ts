@@ -23,21 +23,21 @@ export interface GroundTruth {
   /** Replica numbers by id. */
   readonly numbers: Map<string, number>;
   readonly leaderOf: Map<Term, string>;
-  /** By term and voter: the candidate of every vote that ever left a replica. */
+  /** The candidate of every vote that was sent, keyed by term and voter. */
   readonly votes: Map<number, string>;
-  /** By term and candidate: where its log ended when it asked for votes. */
+  /** The end of each candidate's log when it requested votes, keyed by term and candidate. */
   readonly candidateLogs: Map<number, { readonly lastIndex: LogIndex; readonly lastTerm: Term }>;
-  /** By index and term: the hash of the log up to that entry. */
+  /** The hash of the log up to each entry, keyed by term and index. */
   readonly prefixes: Map<number, number>;
-  /** By replica: the newest hard state that a sync has confirmed. */
+  /** The newest synced hard state of each replica. */
   readonly hardStates: Map<number, HardState>;
-  /** By term and follower: the highest matchIndex that the term's leader had for it. */
+  /** The highest matchIndex that a leader has recorded, keyed by term and follower. */
   readonly matches: Map<number, LogIndex>;
   /** The committed entries. The one with index i is at position i - 1. */
   readonly committed: CommittedEntry[];
   /** The committed memberships, oldest first, each from its index on. */
   readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
-  /** By index and term: every membership entry that has left a node, for its disk or for the network. */
+  /** Every membership entry that has appeared in a Ready, keyed by index and term. */
   readonly membershipEntries: Map<number, Extract<Entry, { type: "membership" }>>;
 }
 
@@ -56,17 +56,17 @@ export function newGroundTruth(nodes: readonly string[], firstMembership: Member
   };
 }
 
-/** One number for a term and a replica, or an index and a term: both stay far below 2^26. */
+/** Packs two numbers, such as a term and a replica number, into one map key. Both must be below 2^26. */
 export function keyOf(one: number, other: number): number {
   return one * 0x4000000 + other;
 }
 
-/** The replica in the key of a term and a replica. */
+/** Extracts the replica number from `keyOf(term, replica)`. */
 export function replicaOf(key: number): number {
   return key % 0x4000000;
 }
 
-/** The hash of the committed log up to an index; NaN, which equals nothing, beyond what is committed. */
+/** Returns the hash of the committed log up to `index`, or NaN (which equals nothing) if it is not committed. */
 export function committedHash({ committed }: GroundTruth, index: LogIndex): number {
   return index === 0 ? HASH_START : (committed[index - 1]?.hash ?? Number.NaN);
 }

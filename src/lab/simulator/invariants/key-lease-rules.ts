@@ -1,8 +1,9 @@
-// The rules of keys with a TTL. The model checks what an entry does with the time in it; these rules check that time.
+// Checks the expiry of keys with a TTL. The model checks an entry's effect given its timestamp, and these rules check
+// the timestamp itself.
 //
-// Never early: from the put to the end of its lease, at least the TTL passes on the fastest machine's clock.
-// Not late: a leader proposes to end a lease at its first tick after the deadline, and its time runs as its own clock
-// does. A change of the leader may lose as much time as a message was delayed, so no rule bounds that.
+// - Not early: at least the TTL passes between the put and the expiry of its lease, measured by the fastest clock.
+// - Not late: a leader proposes the expiry at its first tick after the deadline, and cluster time advances at the rate
+//   of the leader's clock. A leader change can lose as much time as a message was delayed, so that is not bounded.
 import type { LeaseId } from "../../../db/mvcc/index.ts";
 import { decodeProposal, limitsOf } from "../../../db/replica/index.ts";
 import type { LogIndex, Term } from "../../../raft/index.ts";
@@ -14,14 +15,14 @@ import { violated } from "./ground-truth.ts";
 /** The times in entries are rounded down to whole ms. */
 const ROUNDING_MS = 1.001;
 
-/** What the leader of a term has proposed. */
+/** The record of one leader's proposals in one term. */
 interface Tenure {
-  /** The true time of each entry. */
+  /** The true (undrifted) time at which each entry was proposed. */
   readonly proposedAt: Map<LogIndex, number>;
   readonly orphanLeaseMs: number;
-  /** The cluster's time minus the leader's clock, by its first entry with a time. */
+  /** Cluster time minus the leader's clock, taken from the leader's first timestamped entry. */
   offsetMs?: number;
-  /** Its last attempt to end leases, by its clock, and the last such entry. */
+  /** The leader's clock at its last `lease-expire` proposal, and the index of the last such entry. */
   expiredAt?: number;
   expiryIndex: LogIndex;
 }
@@ -31,7 +32,7 @@ export class KeyLeaseRules {
   readonly #clocks: RunSettings["clocks"];
   readonly #speedMax: number;
   readonly #tenures = new Map<Term, Tenure>();
-  /** For each key lease, the true time of the put that set its deadline, and of the entry that took its key. */
+  /** For each key lease, the true times of the put that set its deadline and of the entry that detached its key. */
   #leases = new Map<LeaseId, { readonly deadlineMs: number; readonly putAt: number; orphanedAt?: number }>();
 
   constructor(log: ModelLog, { clocks }: RunSettings) {
@@ -59,7 +60,7 @@ export class KeyLeaseRules {
     tenure.expiryIndex = index ?? tenure.expiryIndex;
   }
 
-  /** The model has replayed this entry. Throws RuleBroken. */
+  /** Checks that an entry, which the model has already replayed, expires no lease early. Throws RuleBroken. */
   committed(index: LogIndex): void {
     const { term, command, state } = this.#log.at(index);
     const tenure = this.#tenures.get(term);
@@ -86,7 +87,7 @@ export class KeyLeaseRules {
     }
   }
 
-  /** Throws RuleBroken. */
+  /** Checks after a tick that the leader has proposed all expiries that are due. Throws RuleBroken. */
   ticked({ running, clock }: SimulatedMember): void {
     const tenure = running?.node.role === "leader" ? this.#tenures.get(running.node.term) : undefined;
     if (running === undefined || tenure?.offsetMs === undefined || tenure.expiredAt === clock) return;

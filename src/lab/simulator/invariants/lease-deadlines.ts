@@ -1,39 +1,40 @@
-// The upper bound of leases: the time by which a leader must propose to revoke each of them. lease-rules.ts has the
-// lower bound.
+// Checks that leases do not expire late: a leader must propose each revocation by a deadline. lease-rules.ts checks
+// that they do not expire early.
 //
-// Problem: in true time there is no tight bound. A leader may be paused, its disk may be slow, and without a quorum it
+// Problem: in real time there is no tight bound. A leader may be paused, its disk may be slow, and without a quorum it
 // commits nothing. A bound that allows for all of that also allows a lease that lives twice as long as it should.
 //
-// Idea: check the leader's decision, by its own clock and at its own ticks. Drift then doesn't matter, and a paused
-// leader has no ticks. Slow disks and a lost quorum delay the commit, but not the proposal, and R19 bounds the commit.
-// The deadline of a lease is the latest of
+// Idea: check when the leader proposes the revocation, by its own clock and at its own ticks. Drift then doesn't
+// matter, and a paused leader has no ticks. Slow disks and a lost quorum delay the commit but not the proposal, and
+// rule R19 bounds the commit. The deadline of a lease is the latest of:
 //
-//   its grant, when the leader applies it     + its TTL
-//   the leader's first entry, when applied    + its TTL, or what its last checkpoint left of it, + an election timeout
-//   its last renewal                          + its TTL
+// - the time at which the leader applies the grant, plus the TTL;
+// - the time at which the leader applies the first entry of its term, plus the TTL (or the remaining TTL in the last
+//   checkpoint), plus an election timeout;
+// - the time of the last renewal, plus the TTL.
 //
-// A renewal counts until the leader can answer it, which may need the disk and a quorum: see `#canAnswer`. A pause of
-// more than an election timeout moves a deadline by its length, but at most to an election timeout and a third of the
-// TTL after its end.
+// A pending renewal keeps extending the deadline until the leader can respond, which may need the disk and a quorum
+// (see `#canAnswer`). A pause longer than an election timeout postpones the deadline by the length of the pause, but at
+// most until an election timeout plus a third of the TTL after the pause.
 //
-// With a TTL of 4 s and an election timeout of 0.5 s, by the clock of member 2:
+// Example with a TTL of 4 s and an election timeout of 0.5 s, by the clock of member 2:
 //
-//   10.0 s   2 is elected, but its disk is slow                            no deadline yet
-//   10.3 s   2 applies its first entry; a checkpoint has left 3 s          10.3 + 3 + 0.5 = 13.8 s
+//   time     event                                                     deadline
+//   10.0 s   2 is elected, but its disk is slow                        none yet
+//   10.3 s   2 applies its first entry; the checkpoint says 3 s        10.3 + 3 + 0.5 = 13.8 s
 //   11.0 s   a renewal arrives, and waits for the checkpoint's removal
-//   11.2 s   2 can answer it                                               11.2 + 4 = 15.2 s
-//   14.0 s   2 is paused for 3 s                                           15.2 + 3 = 18.2 s, which is before 17 + 0.5
-//                                                                          + 4/3
-//   18.0 s   2 is cut off, but leads for another election timeout          its first tick after 18.2 s must propose the
-//                                                                          revocation
+//   11.2 s   2 can respond to the renewal                              11.2 + 4 = 15.2 s
+//   14.0 s   2 is paused for 3 s                                       min(15.2 + 3, 17 + 0.5 + 4/3) = 18.2 s
+//   18.0 s   2 is isolated, but leads for another election timeout     unchanged
 //
-// The revocations in flight are limited, and Raft may refuse a proposal. Only then may a lease be overdue.
+// Member 2 must propose the revocation at its first tick after 18.2 s. A lease may be overdue only if the limit on
+// revocations in flight is reached, or Raft rejects the proposal.
 //
-// A key lease has its own rules (key-lease-rules.ts). Once it is ordinary, it has at most its TTL left, and that
-// TTL is at least one and a half election timeouts.
+// The lease of a key with a TTL has its own rules (key-lease-rules.ts). If it becomes an ordinary lease, it has at most
+// its TTL left, and that TTL is at least one and a half election timeouts.
 //
-// Checkpoints bound a lease across leaders, so they are checked as well: each is on time, and leaves no more than the
-// deadline does.
+// Checkpoints limit a lease's lifetime across leader changes, so they are checked too: each must be on time, and must
+// not record more remaining time than the deadline allows.
 import type { Lease, LeaseCheckpoint, LeaseId } from "../../../db/mvcc/index.ts";
 import { decodeProposal, type ReplicaLimits } from "../../../db/replica/index.ts";
 import type { LogIndex, Term } from "../../../raft/index.ts";
@@ -48,15 +49,15 @@ interface DeadlineSettings extends Pick<ReplicaLimits, "leaseBatchSize" | "lease
   readonly electionMs: number;
 }
 
-/** Times are ms of the leader's clock. */
+/** The expected timing of one lease, in ms of the leader's clock. */
 interface TimedLease {
   readonly ttlMs: number;
   deadline: number;
   checkpointDue: number;
-  /** The indexes of the last checkpoint and the last revocation that this leader has appended for it; 0: none. */
+  /** The indexes of the last checkpoint and the last revocation that this leader has appended, or 0 if none. */
   checkpointIndex: LogIndex;
   revocationIndex: LogIndex;
-  /** The alarm CORRUPT has refused its revocation. The leader retries when an alarm is disarmed. */
+  /** Whether a CORRUPT alarm made the revocation fail. The leader retries when an alarm is disarmed. */
   isBlocked?: boolean;
 }
 
@@ -81,12 +82,12 @@ export class LeaseDeadlines {
   readonly #leases = new Map<LeaseId, TimedLease>();
   /** The last pending renewal of each lease. */
   readonly #renewals = new Map<LeaseId, Renewal>();
-  /** The proposals since the last tick or turn. Those that Raft has refused have no index. */
+  /** The proposals since the last call of `ticked` or `turned`. Those that Raft rejected have no index. */
   readonly #proposals: { readonly bytes: Uint8Array; readonly index: LogIndex | undefined }[] = [];
-  /** The applied index and the time at the last tick or turn. */
+  /** The applied index and the time at the last call of `ticked` or `turned`. */
   #appliedIndex: LogIndex;
   #activeAt = Number.POSITIVE_INFINITY;
-  /** The revocations that this leader has appended, and when Raft last refused one. */
+  /** The revocations that this leader has appended, and when Raft last rejected one. */
   readonly #revocations: { readonly id: LeaseId; readonly index: LogIndex }[] = [];
   #refusedAt: number | undefined;
 
@@ -103,8 +104,8 @@ export class LeaseDeadlines {
   }
 
   /**
-   * Checks the answer to a renewal, before `turned`. A successor would start from a checkpoint, and break the answer's
-   * promise.
+   * Checks that a renewal is not acknowledged while a checkpoint exists, from which the next leader would restore a
+   * shorter TTL. Must be called before `turned`.
    */
   renewalAnswered(id: LeaseId): void {
     if (this.#hasCheckpoint(id, this.#appliedIndex) && this.#hasCheckpoint(id, this.#leader.replica.appliedIndex))
@@ -118,7 +119,7 @@ export class LeaseDeadlines {
     this.#proposals.push({ bytes, index });
   }
 
-  /** The leader answers renewals once per turn, before it applies further entries. */
+  /** Called after each event loop iteration, in which the leader responds to renewals before it applies entries. */
   turned(now: number): void {
     const appliedBefore = this.#appliedIndex;
     this.#advance(now);
@@ -151,11 +152,12 @@ export class LeaseDeadlines {
   }
 
   /**
-   * A leader can answer a renewal when it has applied an entry of its term and all that was committed before the
-   * request, when no checkpoint of the lease is in force or in flight, and when a quorum has confirmed it recently.
+   * Returns whether the leader can respond to a renewal. It must have applied an entry of its term and everything
+   * committed before the request, the lease must have no current or pending checkpoint, and a quorum must have
+   * confirmed the leadership recently.
    *
-   * "Lease not found" needs a confirmation after the request's arrival. If the lease is granted meanwhile, the request
-   * renews it, in the turn after the grant.
+   * A "lease not found" response needs a confirmation after the request arrived. If the lease is granted in the
+   * meantime, the request renews it in the next event loop iteration.
    */
   #canAnswer(
     { id, commitIndex, arrivedAt }: Renewal,
@@ -171,13 +173,13 @@ export class LeaseDeadlines {
     return term === this.term && appliedIndex >= awaited && !hasCheckpoint && node.leadsByClock(now);
   }
 
-  /** The deadline of a key lease binds a successor in the same way. */
+  /** A key lease's stored deadline counts as a checkpoint, because the next leader would use it too. */
   #hasCheckpoint(id: LeaseId, index: LogIndex): boolean {
     const lease = this.#log.at(index).state.leases.find((each) => each.id === id);
     return lease !== undefined && (lease.remainingSeconds > 0 || lease.deadlineMs !== undefined);
   }
 
-  /** Accounts for everything since the last tick or turn. */
+  /** Processes the pauses, applied entries and proposals since the previous call. */
   #advance(now: number): void {
     this.#allowForPause(now);
     while (this.#appliedIndex < this.#leader.replica.appliedIndex) this.#applied(++this.#appliedIndex, now);

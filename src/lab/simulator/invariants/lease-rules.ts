@@ -1,14 +1,14 @@
-// The invariant of leases: none expires before the time that its holder was promised.
+// Checks that no lease expires before the TTL that was acknowledged to its holder.
 import type { CoverageCounter } from "../coverage.ts";
 import { violated } from "./ground-truth.ts";
 import type { LiveMember } from "./store-rules.ts";
 
 interface Promised {
-  /** When its holder first heard of it. */
+  /** The time of the first acknowledgement. */
   readonly since: number;
-  /** Virtual ms, as its holder counts them from the moment of asking. */
+  /** The earliest allowed expiry in virtual ms, counted from when the holder sent its request. */
   until: number;
-  /** The processes that have had it. If one of them lacks it now, it has applied the lease's end. */
+  /** The processes whose store has contained the lease. If one of them lacks it now, the lease was revoked. */
   readonly seenAt: WeakSet<object>;
 }
 
@@ -37,18 +37,18 @@ export class LeasePromises {
     else known.until = Math.max(known.until, until);
   }
 
-  /** The time until which a lease is promised; 0: it isn't. */
+  /** Returns the earliest allowed expiry of a lease, or 0 if there is no such guarantee. */
   until(lease: number): number {
     return this.#promises.get(lease)?.until ?? 0;
   }
 
-  /** The holder revokes the lease, which voids all promises. */
+  /** Records that the holder is revoking the lease, which may then disappear at any time. */
   givenBack(lease: number): void {
     this.#promises.delete(lease);
     this.#givenBack.add(lease);
   }
 
-  /** A renewal that was requested at `askedAt` found no such lease. */
+  /** Checks a "lease not found" response to a renewal that was sent at `askedAt`. */
   missing(lease: number, { askedAt, now }: { readonly askedAt: number; readonly now: number }): void {
     const promise = this.#promises.get(lease);
     if (promise !== undefined && promise.since <= askedAt && now < promise.until) {
@@ -56,7 +56,7 @@ export class LeasePromises {
     }
   }
 
-  /** Checks that no member has ended a lease before its promised time. */
+  /** Checks that no member has expired a lease too early. */
   requireKept(members: readonly LiveMember[], now: number): void {
     for (const [lease, { until, seenAt }] of this.#promises) {
       for (const { id, running } of members) {

@@ -11,7 +11,7 @@ export const ALL_KEYS = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]
 
 interface Version {
   readonly revision: number;
-  /** Undefined: the key was deleted. */
+  /** Undefined if the key was deleted. */
   readonly kv: StoredKeyValue | undefined;
 }
 
@@ -25,7 +25,7 @@ export class Ledger {
   /** How far the history of a store has been compared. */
   readonly #compared = new WeakMap<Store, number>();
 
-  /** The first revision that it does not know. */
+  /** The first revision that has not been recorded yet. */
   get next(): number {
     return this.#next;
   }
@@ -40,7 +40,7 @@ export class Ledger {
     return versionAt(this.#versions.get(key) ?? [], revision)?.kv;
   }
 
-  /** The same, as text: the value alone. */
+  /** Like `versionOf`, but returns only the value, as text. */
   valueOf(key: string, revision: number): string | undefined {
     const kv = this.versionOf(key, revision);
     return kv && decodeText(kv.value);
@@ -52,8 +52,8 @@ export class Ledger {
   }
 
   /**
-   * Every value that was ever put, except by calls. Those values are unique, so a repeated one means that a proposal
-   * was applied twice. Throws RuleBroken.
+   * Returns every value that was ever put, except by the random calls in calls/. These values are unique, so a
+   * duplicate means that a proposal was applied twice. Throws RuleBroken in that case.
    */
   values(): ReadonlySet<string> {
     const seen = new Set<string>();
@@ -85,7 +85,7 @@ export class Ledger {
   }
 
   /**
-   * Checks reads of the current revision and of past ones, and that compacted and future ones are refused. Throws
+   * Checks reads of the current revision and of past ones, and that compacted and future ones are rejected. Throws
    * RuleBroken.
    */
   requireReads(store: Store, prng: Prng): void {
@@ -144,7 +144,7 @@ export class Ledger {
   }
 }
 
-/** The last of these versions, in order, that is not after `revision`. */
+/** Returns the newest version at or before `revision`. `versions` must be sorted by revision. */
 function versionAt(versions: readonly Version[], revision: number): Version | undefined {
   return versions[countWhile(versions, (version) => version.revision <= revision) - 1];
 }
@@ -169,7 +169,7 @@ export function requireLeasesOfKeys(store: Store): void {
   }
 }
 
-/** A version, as one line to compare. */
+/** Formats a key-value pair with all its metadata as one line. */
 export function lineOfKv({ key, value, createRevision, modRevision, version, lease }: StoredKeyValue): string {
   return `${decodeText(key)}=${decodeText(value)} create ${createRevision} mod ${modRevision} version ${version} lease ${lease}`;
 }
@@ -200,7 +200,7 @@ function isSameEvent(one: KeyEvent, other: KeyEvent): boolean {
   return one.type === other.type && isSameKv(one.kv, other.kv);
 }
 
-/** The first difference, in words; undefined if there is none. */
+/** Describes the first difference between two lists, or returns undefined if they are equal. */
 function firstDifference<Item>(
   expected: readonly Item[],
   found: readonly Item[],

@@ -10,11 +10,11 @@ interface Base {
   readonly membership: Membership;
 }
 
-/** The log that a node has handed out, or the durable part of it. */
+/** A copy of a node's log as its Readys show it, or of the durable part of that log. */
 export class LogImage {
   #base: Base;
   #entries: Entry[] = [];
-  /** At each entry's place the hash of all entries from the first to this one: equal hashes mean equal prefixes. */
+  /** The cumulative hash up to each entry. Equal hashes mean equal prefixes. */
   #hashes: number[] = [];
   /** Indexes of the membership entries, ascending. */
   #changes: LogIndex[] = [];

@@ -51,7 +51,7 @@ export function truncatesOnlyConflicts(
   if (first.index <= (durable.hardState?.commitIndex ?? 0)) {
     violated("R14 committed entries stay", `${id} replaced its entry ${first.index}, which it knew to be committed`);
   }
-  // With several inputs in one Ready an entry may have gone and come back meanwhile.
+  // If a Ready covers several inputs, the entry may have been truncated and then appended again.
   if (handed.termAt(first.index) === first.term && inputs === 1) {
     violated("R14 only conflicts are removed", `${id} replaced its entry ${first.index}@${first.term} by itself`);
   }
@@ -75,9 +75,7 @@ export function logMatching(
   }
 }
 
-/**
- * R6, §5.4: what was committed in earlier terms is in the log of a new leader. O(1): the hash covers everything before.
- */
+/** R6, §5.4: a new leader has all entries committed in earlier terms. One prefix hash covers all of them. */
 export function leaderCompleteness(
   { committed }: GroundTruth,
   { id }: WatchedReplica,
@@ -114,10 +112,10 @@ export function laterLeadersHave(
   }
 }
 
-/** R9, §5.4.2: a leader commits by counting only an entry of its own term. */
+/** R9, §5.4.2: a leader commits by counting replicas only if the entry is from its own term. */
 export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
   const term = handed.termAt(node.commitIndex);
-  // What it appended since the last Ready is of its own term.
+  // An entry without a known term was appended since the last Ready, and so is from the current term.
   if (term !== undefined && term !== node.term) {
     violated(
       "R9 own-term commit",
@@ -149,7 +147,7 @@ export function commitIsDurable(
   }
 }
 
-/** R13, Figure 2: matchIndex only grows while its leader leads; but a learner that has lost its log begins again. */
+/** R13, Figure 2: matchIndex never decreases within a term, except for a learner that has lost its log. */
 export function matchGrows(
   { matches }: GroundTruth,
   { id }: WatchedReplica,
@@ -223,7 +221,7 @@ export function committedIsEqual(truth: GroundTruth, id: string, index: LogIndex
   }
 }
 
-/** Notes that a leader has committed an entry; the first one decides what it is. */
+/** Records the first commit of an entry, against which all later commits at its index are compared. */
 export function noteCommitted(
   truth: GroundTruth,
   { index, term, hash, committedIn }: { index: LogIndex; term: Term; hash: number; committedIn: Term },

@@ -5,8 +5,8 @@ import { committedMembership, type GroundTruth, violated } from "./ground-truth.
 import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /**
- * M1: two configurations that can decide at the same time share a server in any two of their majorities. A replica can
- * lead only with every committed entry in its log, so only the configurations of such replicas count.
+ * M1: if two configurations can be active at the same time, any two of their quorums intersect. Only a replica with
+ * every committed entry can become the leader, so only the configurations of such replicas count.
  */
 export function configurationsOverlap(truth: GroundTruth, replicas: readonly WatchedReplica[]): void {
   const last = truth.committed.length;
@@ -72,7 +72,7 @@ export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: 
   }
 }
 
-/** M5, §6: a leader that is no voter any more steps down when that is committed. */
+/** M5, §6: a leader steps down once its removal from the voters is committed. */
 export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
   if (node.role !== "leader" || isVoter(node.membership, id) || isJoint(node.membership)) return;
   if (handed.lastChange <= node.commitIndex && handed.lastIndex === node.lastIndex) {

@@ -1,17 +1,17 @@
-// The comparison of plain data with the model's.
+// Compares results and store contents with the reference model, and describes the first difference.
 import { decodeText } from "../../../base/index.ts";
 import type { Store } from "../../../db/mvcc/index.ts";
 import type { ModelState } from "../model/model-log.ts";
 import { violated } from "./ground-truth.ts";
 import { haveSameBytes } from "./ledger.ts";
 
-/** Throws RuleBroken. */
+/** Throws RuleBroken if a result differs from the model's. */
 export function requireAnswer(where: string, found: unknown, expected: unknown): void {
   const difference = differenceOf(found, expected, "result");
   if (difference !== undefined) violated("answers match the model", `${where}: ${difference}`);
 }
 
-/** Throws RuleBroken. */
+/** Throws RuleBroken if store contents differ from the model's. */
 export function requireStore(where: string, found: object, expected: object): void {
   const difference = differenceOf(found, expected, "store");
   if (difference !== undefined) violated("stores match the model", `${where}: ${difference}`);

@@ -1,11 +1,11 @@
-// The model oracle: compares answers, revisions and the state of every member with a model that replays the committed
-// log.
+// The model oracle: compares the responses, revisions and state of every member with a reference model that replays the
+// committed log.
 //
-// Problem: the other rules compare members with each other, and with their own history. If all members make the same
-// mistake, such as a range deletion that takes one key too many, they agree, and the run passes.
+// Problem: the other rules compare members with each other, and with their own history. If all members have the same
+// bug, such as a range deletion that deletes one key too many, they agree, and the run passes.
 //
-// Idea: the log determines every result. A naive model, which shares no code with the store, computes them again.
-// Watchers are compared with the ledger, and the ledger with the model, so every watch event is the model's.
+// Idea: the log determines every result, so a simple model, which shares no code with the store, can recompute them.
+// Watch events are covered indirectly: they are compared with the ledger, and the ledger with the model.
 import { decodeText } from "../../../base/index.ts";
 import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import { type Effects, limitsOf, type PeerMessage, type Replica, type RequestId } from "../../../db/replica/index.ts";
@@ -25,15 +25,15 @@ import { requirePermissionsKept } from "./permission-rules.ts";
 import { ProposalRules } from "./proposal-rules.ts";
 import type { LiveMember } from "./store-rules.ts";
 
-/** The oracle's notes on one process. */
+/** The oracle's state for one member process. */
 interface Notes {
   /** The applied index at which its state was last compared. */
   comparedAt: LogIndex | undefined;
-  /** The entry at which its users and its cluster state were last compared, and the object that held its users then. */
+  /** The entry at which the auth and cluster state were last compared, and the replica's auth object at that time. */
   above: { readonly entry: ReplayedEntry; readonly auth: object } | undefined;
-  /** The unanswered renewals of its own clients, with their leases. */
+  /** The pending lease renewals of this member's clients, mapped to their lease IDs. */
   readonly renewals: Map<RequestId, bigint>;
-  /** The lease deadlines of the last term that it led. */
+  /** The lease deadlines of the last term in which this process was the leader. */
   deadlines: LeaseDeadlines | undefined;
 }
 
@@ -44,7 +44,7 @@ export class ModelOracle implements DatabaseObserver {
   #calls: CallRunner | undefined;
   readonly #electionMs: number;
   readonly #notes = new WeakMap<MemberIncarnation, Notes>();
-  /** By follower, incarnation and request. */
+  /** The renewals that followers have forwarded, as "follower incarnation request". */
   readonly #forwardedRenewals = new Set<string>();
   /** The first revision of the ledger that is not compared yet. */
   #nextRevision = 2;
@@ -110,7 +110,7 @@ export class ModelOracle implements DatabaseObserver {
     this.#requireState(live, notes);
     const { renewals } = notes;
     const deadlines = this.#deadlinesOf(member);
-    // A member repeats a renewal until it is answered, also to itself.
+    // A member retries a renewal until it gets a response, even after becoming the leader itself.
     for (const lease of renewals.values()) deadlines?.renewalArrived(lease, member.clock);
     for (const answer of effects.leases) renewals.delete(answer.id);
     for (const message of effects.messages) {
@@ -148,8 +148,8 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   /**
-   * Revisions and leases are few, so they are compared whenever the applied index has changed. The keys wait for a
-   * sweep.
+   * Compares the revision numbers and the leases whenever the applied index has changed. Comparing the keys is more
+   * expensive, and is left to `sweep`.
    */
   #requireState({ id, running }: LiveMember, notes: Notes): void {
     const { appliedIndex, watchable } = running.replica;
@@ -179,7 +179,7 @@ export class ModelOracle implements DatabaseObserver {
       removed: removed.filter((each) => replica.wasRemoved(each)),
     };
     requireStore(where, found, { version, alarms, removed });
-    // A member that joins knows no members before the first change.
+    // A joining member has an empty member list until it applies a membership change.
     const listed = replica.members();
     if (members !== undefined && listed.length > 0) requireStore(where, { members: listed }, { members });
     if (before === undefined) return;
@@ -189,7 +189,7 @@ export class ModelOracle implements DatabaseObserver {
     if (isSilent) violated("changes of members and alarms are announced", where);
   }
 
-  /** Undefined unless the member leads. */
+  /** Returns the member's lease deadlines, or undefined if it is not the leader. */
   #deadlinesOf({ running, limits }: SimulatedMember): LeaseDeadlines | undefined {
     if (running?.node.role !== "leader") return undefined;
     const notes = this.#notesOn(running);

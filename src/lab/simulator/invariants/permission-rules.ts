@@ -4,7 +4,7 @@ import type { LogIndex } from "../../../raft/index.ts";
 import type { ModelLog } from "../model/model-log.ts";
 import { violated } from "./ground-truth.ts";
 
-/** Times in virtual ms. Undefined: it was never answered, and may happen at any later time. */
+/** A permission change, with times in virtual ms. Without `answeredAt`, it may take effect at any later time. */
 interface Change {
   readonly isAllowed: boolean;
   readonly askedAt: number;
@@ -15,7 +15,7 @@ interface Change {
 export class Permissions {
   readonly #changes = new Set<Change>([{ isAllowed: false, askedAt: -1, answeredAt: -1 }]);
 
-  /** Records a requested change. Call the result when the change is acknowledged or refused. */
+  /** Records a requested change. Call the returned function when the change is acknowledged or rejected. */
   changing(isAllowed: boolean, askedAt: number): (answer: { readonly now: number; readonly isDone: boolean }) => void {
     const change: Change = { isAllowed, askedAt, answeredAt: undefined };
     this.#changes.add(change);
@@ -26,8 +26,8 @@ export class Permissions {
   }
 
   /**
-   * Checks a write that was requested at `from`, and applied or refused by `to`. Some change with that permission must
-   * not have been certainly superseded before `from`. Throws RuleBroken.
+   * Checks the authorization of a write that was requested at `from` and completed at `to`. There must be a matching
+   * permission change that was not definitely superseded before `from`. Throws RuleBroken.
    */
   require({ isAllowed, from, to }: { readonly isAllowed: boolean; readonly from: number; readonly to: number }): void {
     const overruledBefore = Math.max(
@@ -46,8 +46,8 @@ export class Permissions {
 }
 
 /**
- * Without any peer, a restarted member gets back to every change of users that it had applied, up to `appliedBefore`.
- * Throws RuleBroken.
+ * Checks that a restarted member recovers, from its own disk, every auth change that it had applied up to
+ * `appliedBefore`. Throws RuleBroken.
  */
 export function requirePermissionsKept(
   { id, replica }: { readonly id: string; readonly replica: Replica },

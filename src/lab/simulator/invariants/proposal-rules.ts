@@ -1,4 +1,4 @@
-// The invariants of proposals: each is in the log at most once, and its outcome is the one that the log gives it.
+// Checks that each proposal is committed at most once, and that its reported outcome matches the log.
 import {
   type MemberCommand,
   memberIdOf,
@@ -15,7 +15,7 @@ import type { LiveMember } from "./store-rules.ts";
 
 export class ProposalRules {
   readonly #log: ModelLog;
-  /** By the name of the proposal. */
+  /** The log index of each committed proposal, keyed by `proposalName`. */
   readonly #indexes = new Map<string, LogIndex>();
   readonly #refused = new Set<string>();
 
@@ -23,7 +23,7 @@ export class ProposalRules {
     this.#log = log;
   }
 
-  /** The model has replayed this entry. Throws RuleBroken. */
+  /** Checks a committed entry that the model has already replayed. Throws RuleBroken. */
   committed(entry: Entry): void {
     const { index } = entry;
     if (entry.type === "membership") this.#requirePermitted(index);
@@ -40,7 +40,7 @@ export class ProposalRules {
     this.#requireNoPhantom(name);
   }
 
-  /** Throws RuleBroken. */
+  /** Checks the outcome that a member reports for a proposal. Throws RuleBroken. */
   concluded({ id, running }: LiveMember, outcome: ProposalOutcome): void {
     const name = proposalName({ member: memberIdOf(id), incarnation: running.incarnation, number: outcome.id });
     if (outcome.type === "refused") {
@@ -52,14 +52,14 @@ export class ProposalRules {
     if (index === undefined) violated("L2 acknowledged writes are committed", `proposal ${name} is not in the log`);
     const expected = this.#outcomeAt(index);
     const { result } = outcome;
-    // A member that joins knows no members before the first change.
+    // A joining member has an empty member list until it applies a membership change.
     const isUnknown = expected.result === undefined || ("members" in result && result.members.length === 0);
     requireAnswer(`${id}, entry ${index}`, { index: outcome.index, term: outcome.term }, expected.place);
     if (!isUnknown) requireAnswer(`${id}, entry ${index}`, result, expected.result);
   }
 
   /**
-   * A leader's refusal makes the follower propose again, unless it has learned the outcome by then. So it must be true.
+   * Checks that a leader never rejects a proposal that it has appended, because the follower may then propose it again.
    * Throws RuleBroken.
    */
   sent(message: PeerMessage): void {
@@ -75,8 +75,8 @@ export class ProposalRules {
   }
 
   /**
-   * A change of the membership is concluded by Raft's entry, which follows its command unless a new leader has removed
-   * it.
+   * Returns the expected outcome of the command at `index`. A membership command is completed by the Raft configuration
+   * entry that follows it, unless a new leader has truncated that entry.
    */
   #outcomeAt(index: LogIndex) {
     const { term, command, result } = this.#log.at(index);
@@ -88,8 +88,8 @@ export class ProposalRules {
   }
 
   /**
-   * A command that changes the membership has no effect without Raft's entry, so it may be in the log although it was
-   * refused.
+   * Checks that a rejected proposal is not committed. Membership commands are exempt, because they have no effect
+   * without their Raft configuration entry.
    */
   #requireNoPhantom(name: string): void {
     const index = this.#indexes.get(name);
@@ -99,7 +99,10 @@ export class ProposalRules {
       violated("L3 no phantoms", `a ${command?.type} was refused, and is committed at ${index}`);
   }
 
-  /** Only the promotion of a new voter may follow a refused command, and that doesn't change the list of members. */
+  /**
+   * Checks that the configuration entry after a rejected membership command leaves the member list unchanged. Only the
+   * promotion of a new voter may appear there.
+   */
   #requirePermitted(index: LogIndex): void {
     const { command, result, cluster } = this.#log.at(index - 1);
     if (!changesMembership(command) || result === undefined || !("refused" in result)) return;

@@ -25,14 +25,14 @@ export interface RaftInvariantsListener {
   leaderChanged(): void;
   /** An entry was committed for the first time. */
   committed(entry: Entry): void;
-  /** A new process runs; `replica.previous` shows the one before. */
+  /** Called when a process has started. `replica.previous` is the previous process. */
   started(replica: WatchedReplica): void;
   /** A node has handled an input. `running.seen` still has its previous state. */
   observed(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void;
   handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void;
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void;
   compacted(replica: WatchedReplica, snapshot: Snapshot): void;
-  /** Time for the checks that are too expensive for every event. */
+  /** Called periodically to run the checks that are too expensive for every event. */
   sweepIsDue(): void;
 }
 
@@ -45,7 +45,7 @@ export class RaftInvariants {
   replicas: readonly WatchedReplica[] = [];
   readonly #coverage: CoverageCounter;
   readonly #listener: RaftInvariantsListener;
-  /** Terms whose election a leadership transfer began. */
+  /** The terms whose election was triggered by a leadership transfer. */
   readonly #transferTerms = new Set<number>();
   /** The latest input, if it was a message. */
   #lastMessage: Message | undefined;
@@ -70,19 +70,19 @@ export class RaftInvariants {
     return number;
   }
 
-  /** Forgets the promises of a learner whose disk was replaced. No quorum counted them. */
+  /** Forgets the hard state and votes of a learner whose disk was replaced. They never counted towards a quorum. */
   forget(number: number): void {
     const { hardStates, votes } = this.truth;
     hardStates.delete(number);
     for (const key of votes.keys()) if (replicaOf(key) === number) votes.delete(key);
   }
 
-  /** The hash of the committed log up to an index: what a snapshot there stands for. */
+  /** Returns the hash of the committed log up to `index`, which is the prefix that a snapshot at `index` covers. */
   logHashAt(index: LogIndex): number {
     return committedHash(this.truth, index);
   }
 
-  /** A new process has read this log from its disk; `durable` still shows what a sync had confirmed. */
+  /** Checks the log that a new process has recovered against the synced log in `durable`. */
   recovered({ id, durable }: WatchedReplica, found: LogImage): void {
     const { log, writing } = durable;
     const written = log.copy();
@@ -90,12 +90,12 @@ export class RaftInvariants {
     logs.recoversWhatWasSynced(id, { found, synced: log, written });
   }
 
-  /** The store of a whole member has applied the entries up to `index`. */
+  /** Checks a database member whose store has applied the entries up to `index`. */
   storeReached(replica: WatchedReplica, index: number): void {
     logs.appliedIsDurable(this.truth, replica, index);
   }
 
-  /** The node of a new process exists. */
+  /** Checks the initial state of a new process's node. */
   started(replica: WatchedReplica, running: ObservedNode, { hardState, snapshot, tornBytes }: Recovered): void {
     if (hardState !== undefined) this.#coverage.note("restarts");
     if (tornBytes > 0) this.#coverage.note("torn tails cut off");
@@ -105,7 +105,7 @@ export class RaftInvariants {
     this.#listener.started(replica);
   }
 
-  /** The node has handled an input. */
+  /** Checks a node after it has handled an input. */
   handled(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
     const { node, seen } = running;
     running.inputsSinceHandOut++;
@@ -130,7 +130,7 @@ export class RaftInvariants {
     if (++this.#handled % SWEEP_EVERY === 0) this.#listener.sweepIsDue();
   }
 
-  /** The node has handed out a Ready, whose effects are all still pending. */
+  /** Checks a Ready before any of its effects are performed. */
   handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
     const { truth } = this;
     const { node, handed, inputsSinceHandOut: inputs } = running;
@@ -164,7 +164,7 @@ export class RaftInvariants {
     this.#listener.handedOut(replica, running, ready);
   }
 
-  /** A sync has confirmed what was being written. */
+  /** Records that `batches` have been synced. */
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
     const { number, durable } = replica;
     durable.writing = [];
@@ -178,7 +178,7 @@ export class RaftInvariants {
     this.#listener.persisted(replica, batches);
   }
 
-  /** A message leaves the replica. */
+  /** Checks a message that the replica sends. */
   sent(replica: WatchedReplica, message: Message): void {
     elections.promisesAreDurable(replica, message);
     elections.oneVotePerTerm(this.truth, replica, message);
@@ -187,7 +187,7 @@ export class RaftInvariants {
     if (message.type === "RequestVote" && message.leadershipTransfer) this.#transferTerms.add(message.term);
   }
 
-  /** A snapshot of the replica's own is durable, and the log up to `forgotTo` forgotten (0: nothing). */
+  /** Checks a durable local snapshot. `forgotTo` is the last discarded log index, or 0 if nothing was discarded. */
   compacted(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
     this.#coverage.note("snapshots taken");
     snapshots.isCommittedPrefix(this.truth, replica, snapshot);

@@ -3,7 +3,7 @@ import { type LogIndex, type Snapshot, sameMembership } from "../../../raft/inde
 import { committedMembership, type GroundTruth, violated } from "./ground-truth.ts";
 import type { WatchedReplica } from "./watched-replica.ts";
 
-/** R16, §7: a snapshot stands for a committed prefix of the log, with its last term and its membership. */
+/** R16, §7: a snapshot covers a committed prefix of the log, with its last term and its membership. */
 export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, snapshot: Snapshot): void {
   const { lastIncludedIndex: index, lastIncludedTerm, membership } = snapshot;
   const term = truth.committed[index - 1]?.term;

@@ -35,8 +35,8 @@ export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { re
     const state = [hash, isHashed && finish(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });
     const list = replica.members().map((member) => [`${member.id}`, member.name, member.peerUrls, member.isLearner]);
-    // Until the log names the initial members, only they know the list. A later member knows none before the first
-    // change.
+    // Until the bootstrap entry is applied, only the initial members know the member list. A member that joins later
+    // has an empty list until it applies a membership change.
     if (store.getMeta("bootstrapped") === undefined || list.length === 0) continue;
     requireEqual(states, { id, at: `index ${replica.appliedIndex}, members`, state: list });
   }
@@ -66,7 +66,7 @@ export function hashesAreEqual(members: readonly LiveMember[]): void {
     }
 }
 
-/** Every answer agrees with what its revision did, and what was refused for certain never happened. */
+/** Checks that every response matches the history at its revision, and that no rejected write took effect. */
 export function answersAgree(
   ledger: Ledger,
   { operations, refused }: { readonly operations: readonly ClientOperation[]; readonly refused: readonly string[] },
@@ -87,7 +87,7 @@ function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): voi
   if (isWrite && !ledger.changes(key, revision)) {
     violated("L2 acknowledged writes are committed", `revision ${revision} has no ${input.kind} of ${key}`);
   }
-  // A refused cas shows only that the value differed.
+  // A failed compare-and-set shows only that the value differed.
   if (!isWrite && input.kind !== "get" && input.kind !== "delete") return;
   const written = input.kind === "delete" ? undefined : input.value;
   const expected = answer.type === "value" ? answer.value : written;

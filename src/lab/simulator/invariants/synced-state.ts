@@ -1,4 +1,4 @@
-// The updates of a replica's SyncedState that no append makes: a restart, and a compaction of the log.
+// Updates a replica's SyncedState after a restart or a log compaction. Appends are handled in raft-invariants.ts.
 import type { Recovered } from "../../../db/wal/index.ts";
 import type { LogIndex, Membership } from "../../../raft/index.ts";
 import { HASH_START } from "../hash.ts";
@@ -11,7 +11,7 @@ export function nothingSynced(membership: Membership): SyncedState {
   return { hardState: undefined, snapshot: undefined, log: new LogImage(membership), writing: [] };
 }
 
-/** Checks and notes what a new process has read from its disk. */
+/** Checks and records the state that a new process has recovered from its disk. */
 export function noteRecovery(
   invariants: RaftInvariants,
   replica: WatchedReplica,
@@ -24,7 +24,7 @@ export function noteRecovery(
   Object.assign(replica.durable, { hardState, snapshot, log, writing: [] });
 }
 
-/** Checks and notes NodeListener.compacted. */
+/** Checks and records a log compaction. See NodeListener.compacted. */
 export function noteCompaction(
   invariants: RaftInvariants,
   replica: WatchedReplica,

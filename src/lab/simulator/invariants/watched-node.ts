@@ -5,11 +5,11 @@ import type { NodeInput } from "./watched-replica.ts";
 /** Each method is called right after its event. */
 export interface NodeListener {
   handled(input: NodeInput): void;
-  /** A command was appended at `index`; undefined: it was refused. */
+  /** Called after a proposal. `index` is its log index, or undefined if it was rejected. */
   proposed?(command: Uint8Array, index: LogIndex | undefined): void;
   /** Called before any effect of the Ready is performed. */
   handedOut(ready: Ready): void;
-  /** The state machine holds everything up to `index` durably; the log up to `forgotTo` is forgotten (0: nothing). */
+  /** Called after a snapshot at `index`. `forgotTo` is the last discarded log index, or 0 if none was discarded. */
   compacted(index: LogIndex, log: { readonly forgotTo: LogIndex }): void;
 }
 

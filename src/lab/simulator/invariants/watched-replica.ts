@@ -11,7 +11,7 @@ export type NodeInput =
   | { readonly type: "learner-restarted"; readonly id: string }
   | { readonly type: "message"; readonly message: Message };
 
-/** The state that syncs have confirmed. */
+/** The state that is known to be synced to disk. */
 export interface SyncedState {
   hardState: HardState | undefined;
   snapshot: Snapshot | undefined;
@@ -39,9 +39,9 @@ export interface ObservedNode {
   readonly seen: ObservedState;
   /** The node's log as far as Readys have shown it. */
   readonly handed: LogImage;
-  /** The term that it led when its last Ready was taken; undefined: it did not lead. */
+  /** The node's term at its last Ready if it was the leader then, and otherwise undefined. */
   ledTerm: Term | undefined;
-  /** Up to here it has handed out committed entries. */
+  /** The last committed index that a Ready has delivered. */
   handedCommit: LogIndex;
   inputsSinceHandOut: number;
 }
@@ -50,7 +50,7 @@ export interface WatchedReplica {
   readonly id: string;
   readonly number: number;
   readonly durable: SyncedState;
-  /** undefined while its process does not run. */
+  /** Undefined while the process is down. */
   readonly running: ObservedNode | undefined;
   /** The node of the previous process. */
   readonly previous: ObservedNode | undefined;

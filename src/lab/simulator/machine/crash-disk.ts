@@ -1,4 +1,4 @@
-// An in-memory disk with power loss. Synced data survives; of the rest any part may, as on the worst real disks.
+// An in-memory disk that simulates power loss. Synced data survives, and so may any part of the unsynced data.
 import type { Prng } from "../../../base/index.ts";
 import { type DiskOperation, type DiskReader, StorageError } from "../../../db/wal/index.ts";
 
@@ -8,7 +8,7 @@ interface File {
   /** The contents that reads return, and the contents that are certain to survive. */
   bytes: Uint8Array;
   durable: Uint8Array;
-  /** First bytes of the sectors that have been written since the last sync. */
+  /** The offsets of the sectors that have been written since the last sync. */
   readonly dirty: Set<number>;
 }
 
@@ -23,11 +23,11 @@ interface NameChange {
 export type CrashClass =
   | "nothing"
   | "everything"
-  /** The first few sectors, and the first few names. */
+  /** A prefix of the dirty sectors, and a prefix of the directory operations. */
   | "prefix"
-  /** Any sectors, and any names. */
+  /** A random subset of the dirty sectors and directory operations. */
   | "subset"
-  /** As subset, but what does not survive is garbage. */
+  /** Like "subset", but lost sectors are filled with random bytes. */
   | "garbage";
 
 export const CRASH_CLASSES: readonly CrashClass[] = ["nothing", "everything", "prefix", "subset", "garbage"];
@@ -40,7 +40,7 @@ export class CrashDisk implements DiskReader {
   #durableNames = new Map<string, File>();
   #nameChanges: NameChange[] = [];
 
-  /** How many sectors and file names a power loss could take. */
+  /** The number of sectors and directory operations that a power loss could lose. */
   get unsynced(): number {
     let unsynced = this.#nameChanges.length;
     for (const { dirty } of this.#names.values()) unsynced += dirty.size;
@@ -151,7 +151,7 @@ function markDirty(file: File, from: number, to: number): void {
   for (let at = from - (from % DISK_SECTOR_BYTES); at < to; at += DISK_SECTOR_BYTES) file.dirty.add(at);
 }
 
-/** Writes the dirty sectors. One whose sync failed is not dirty, so what was durable stays there. */
+/** Persists the dirty sectors. A sector whose sync failed is no longer dirty, so it keeps its old durable content. */
 function sync(file: File): void {
   const { bytes, dirty } = file;
   if (file.durable.length < bytes.length) {

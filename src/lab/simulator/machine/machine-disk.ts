@@ -20,7 +20,7 @@ export interface CrashFate {
   readonly processOnly: boolean;
 }
 
-/** The possible outcomes of a crash with damage. */
+/** The possible outcomes of a crash that has a `damage` seed. */
 const FATES = ["process only", "everything", "prefix", "subset", "garbage", "garbage"] as const;
 
 /**
@@ -36,7 +36,7 @@ export class MachineDisk {
     this.#disk = disk;
   }
 
-  /** Its files, as a process reads them. */
+  /** The files as a process sees them. */
   get files(): CrashDisk {
     return this.#disk;
   }
@@ -79,7 +79,7 @@ export class MachineDisk {
     return work;
   }
 
-  /** The process dies, and perhaps the machine loses its power. */
+  /** Simulates a process crash or a power loss, and returns its effect on the unsynced writes. */
   crash({ damage, processOnly }: CrashFate): CrashDamage {
     const none = { isPowerLost: true, lost: 0, torn: 0, kept: 0 };
     const pending = [this.#append, this.#background];
@@ -96,13 +96,13 @@ export class MachineDisk {
     return fate === "everything" ? { ...none, kept: unsynced } : { ...none, torn: unsynced };
   }
 
-  /** The disk is lost. */
+  /** Erases the disk. */
   wipe(): void {
     this.#disk = new CrashDisk();
   }
 }
 
-/** Work of the log that has been done up to its first sync. */
+/** A WAL job that has been executed up to its first sync. */
 class UnfinishedWork {
   readonly #work: Work;
   readonly #disk: CrashDisk;

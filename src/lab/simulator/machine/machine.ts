@@ -23,7 +23,7 @@ export interface Process extends ObservedNode {
   appliedIndex: LogIndex;
 }
 
-/** The world around the machines. */
+/** A machine's interface to the rest of the simulation. */
 export interface Environment {
   readonly seed: string;
   readonly settings: RunSettings;
@@ -32,9 +32,9 @@ export interface Environment {
   readonly invariants: RaftInvariants;
   readonly coverage: CoverageCounter;
   readonly operationTable: OperationTable;
-  /** A state machine has applied an entry; `hash` is that of its state now. */
+  /** Called when a state machine has applied an entry. `hash` is the resulting state hash. */
   applied(machine: SimulatedMachine, index: LogIndex, hash: number): void;
-  /** A message leaves a machine for another one. */
+  /** Sends a message to another machine. */
   sent(from: SimulatedMachine, message: PeerMessage): void;
   respond(from: SimulatedMachine, response: ClientResponse): void;
   crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void;
@@ -65,13 +65,13 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   readonly durable: SyncedState;
   running: Running | undefined;
   previous: Running | undefined;
-  /** Its disk is lost: its id never comes back. */
+  /** Whether the machine is permanently down, because it lost its disk or was removed. */
   retired = false;
-  /** It was retired by `wipe`. */
+  /** Whether the machine was retired by `wipe`. */
   isDiskLost = false;
-  /** The number of processes that it has started. */
+  /** The number of times that the process has been started. */
   lives = 0;
-  /** It stays down in the liveness phase. */
+  /** Whether the machine stays faulty during the liveness phase. */
   excluded = false;
   protected readonly world: Environment;
   protected readonly membership: Membership;
@@ -79,7 +79,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** Receives the events of the process's node. */
   protected readonly nodeListener: NodeListener;
   readonly #clock: ClockSettings;
-  /** How often its processes have passed each boundary. */
+  /** How often each crash point has been passed, over all restarts. */
   readonly #passed = new Map<Boundary, number>();
   /** When the next tick is planned, virtual ms. */
   #tickAt = 0;
@@ -111,7 +111,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     return this.#clock.offsetMs + this.world.queue.now * this.#clock.speed;
   }
 
-  /** True after healing: no more faults, and short delays. */
+  /** True once the fault phase has ended, after which all delays are short. */
   get isCalm(): boolean {
     return this.#isCalm;
   }
@@ -122,7 +122,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     return ticks === undefined ? undefined : this.#tickAt + ((ticks - 1) * this.tickMs) / this.#clock.speed;
   }
 
-  /** Whether there is such a machine yet. */
+  /** False for a spare machine that has not been added to the cluster yet. */
   get isPresent(): boolean {
     return true;
   }
@@ -164,7 +164,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.settle(running);
   }
 
-  /** The process dies; it starts again after `death.downMs`, unless everything has healed before. */
+  /** Crashes the process. During the fault phase, it restarts automatically after `death.downMs`. */
   crash(why: string, death: Death): void {
     if (this.running === undefined) return;
     this.previous = this.running;
@@ -178,7 +178,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     if (!this.#isCalm) this.world.queue.after(death.downMs, () => this.start());
   }
 
-  /** The process passes a boundary between two steps of its work. Returns true if it crashed there. */
+  /** Marks a crash point between two steps. Returns true if the process crashed there. */
   diesAt(boundary: Boundary): boolean {
     const n = (this.#passed.get(boundary) ?? 0) + 1;
     this.#passed.set(boundary, n);
@@ -189,8 +189,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /**
-   * Kills the process and loses the disk. The id is never reused, because its promises are forgotten. `durable` stays,
-   * because earlier acknowledgements still count.
+   * Kills the process and erases the disk. The ID is never reused, because the node's votes and log are lost. `durable`
+   * is kept, because earlier acknowledgements still count.
    */
   wipe(): void {
     this.retired = true;
@@ -199,7 +199,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.loseDisk();
   }
 
-  /** Suspends the process. It handles the events of that time when it resumes. */
+  /** Suspends the process for `ms`. Events are deferred until it resumes. */
   pause(ms: number): void {
     if (this.running === undefined) return;
     const { queue } = this.world;
@@ -207,7 +207,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     queue.at(this.#pausedUntil, () => this.#resume());
   }
 
-  /** No step of these kinds that begins within `ms` completes before then. */
+  /** Blocks newly started steps of these kinds until `ms` from now. */
   stall(steps: readonly TimedStep[], ms: number): void {
     for (const step of steps) this.#stalledUntil.set(step, this.world.queue.now + Math.max(ms, this.stalledMs(step)));
   }
@@ -256,7 +256,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.world.queue.after(delay, attempt);
   }
 
-  /** Notes what a new process has read from its disk. */
+  /** Checks and records the state that a new process has recovered from its disk. */
   protected noteRecovered(recovered: Recovered): void {
     noteRecovery(this.world.invariants, this, { ...recovered, membership: this.membership });
   }

@@ -29,7 +29,7 @@ export class MemoryEngines implements Engines {
     };
   }
 
-  /** Independent engines with every commit so far. */
+  /** Returns an independent copy that includes unflushed commits. */
   copy(): MemoryEngines {
     const copy = new MemoryEngines();
     for (const [name, engine] of this.#engines) copy.#engines.set(name, engine.crash({ survivors: engine.commits }));

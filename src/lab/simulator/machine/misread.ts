@@ -1,5 +1,5 @@
-// A transient read error of one bit. It hits only data that has long been durable, so recovery must not mistake it for
-// a torn write.
+// Injects a transient single-bit read error. It affects only data that has long been durable, so recovery must not
+// mistake it for a torn write.
 
 import type { Prng } from "../../../base/index.ts";
 import type { DiskReader } from "../../../db/wal/index.ts";

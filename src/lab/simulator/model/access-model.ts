@@ -23,7 +23,7 @@ export interface Need {
   readonly range: ModelRange;
 }
 
-/** The reason to refuse a principal, if there is one. */
+/** Returns the reason to deny a request, or undefined if it is authorized. */
 export function refusalOf(
   { isEnabled, users, roles }: ModelAccess,
   by: Principal | undefined,
@@ -32,7 +32,7 @@ export function refusalOf(
   if (!isEnabled || by === "cluster") return undefined;
   if (by === undefined) return "not-signed-in";
   const user = users.find(({ name }) => name === by.name);
-  // A certificate that names no user has the greatest revision.
+  // The maximum `since` marks a client certificate for an unknown user.
   if (user === undefined) return by.since === Number.MAX_SAFE_INTEGER ? "permission-denied" : "principal-stale";
   if (user.since !== by.since) return "principal-stale";
   if (user.roles.includes(ROOT)) return undefined;
@@ -82,7 +82,7 @@ function toChange(range: ModelRange & { readonly prevKv?: boolean }): Need[] {
   return modes.map((mode) => ({ mode, range }));
 }
 
-/** The state after a change that root has asked for, or the reason to refuse it. */
+/** Returns the state after an authorized change, or the reason for rejecting the change. */
 export function changedAccess(access: ModelAccess, change: AuthChange): ModelAccess | AuthRefusal {
   const { isEnabled, users } = access;
   switch (change.type) {

@@ -11,11 +11,11 @@ import type {
 } from "../../../db/replica/index.ts";
 import type { Membership, NodeId } from "../../../raft/index.ts";
 
-/** A field keeps its identity until an entry concerns it. */
+/** Each field keeps its object identity until an entry affects it, so changes can be detected with `!==`. */
 export interface ModelClusterState {
   readonly version: number;
   readonly alarms: readonly Alarm[];
-  /** Undefined until the log names the first members. */
+  /** Undefined until the bootstrap entry is applied. */
   readonly members: readonly ClusterMember[] | undefined;
   readonly removed: readonly MemberId[];
 }
@@ -35,7 +35,7 @@ export class ModelCluster {
     this.#voters = firstVoters.map(idOf);
   }
 
-  /** Undefined: the result lists members that only their configuration knows yet. */
+  /** Applies a command. Returns undefined if its result is the member list, which is unknown before the bootstrap. */
   apply(command: ClusterCommand): MemberCommandResult | undefined {
     switch (command.type) {
       case "alarm":
@@ -80,7 +80,7 @@ export class ModelCluster {
     return this.#listMembers();
   }
 
-  /** Why no leader may append this command now, if there is a reason. */
+  /** Returns why a leader must not append this command now, or undefined if the command is valid. */
   objectionTo(command: MemberCommand): string | undefined {
     const { version, removed } = this.state;
     if (requiredVersion(command) > version) return `needs cluster version ${requiredVersion(command)}, not ${version}`;
@@ -104,7 +104,7 @@ export class ModelCluster {
     return this.#learners.includes(id) && !this.#joining.has(id);
   }
 
-  /** Earlier entries override the configuration. */
+  /** Records the initial members. Attributes from earlier log entries take precedence. */
   #bootstrap(members: readonly MemberAttributes[]): void {
     this.#isBootstrapped = true;
     for (const first of members) {

@@ -3,7 +3,7 @@ import { crc32c, encodeText } from "../../../base/index.ts";
 import type { HashKv, KeyEvent, Refused } from "../../../db/mvcc/index.ts";
 import type { ModelStore } from "./store-model.ts";
 
-/** The answer of the store as it was at these revisions. */
+/** Returns the expected HashKV result at revision `asked`, for a store with the given current and compact revisions. */
 export function hashKvOf(
   store: ModelStore,
   asked: number,

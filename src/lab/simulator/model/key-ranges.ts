@@ -1,8 +1,8 @@
-// The model's order of keys, and etcd's ranges of keys.
+// Key ordering and etcd's key range semantics, implemented independently for the reference model.
 
 export interface ModelRange {
   readonly key: Uint8Array;
-  /** Absent or empty: one key. One zero byte: all keys from `key` on. */
+  /** If absent or empty, the range is the single key. A single zero byte means all keys from `key` on. */
   readonly rangeEnd?: Uint8Array;
 }
 
@@ -23,8 +23,8 @@ export function isOpen({ rangeEnd }: ModelRange): boolean {
 }
 
 /**
- * Whether `ranges` together cover every possible key of `asked`. A gap would begin at its first key, or where one of
- * them ends.
+ * Returns whether `ranges` together cover every possible key of `asked`. A gap could only begin at the start of `asked`
+ * or at the end of one of the ranges, so only those keys are tested.
  */
 export function coverAll(ranges: readonly ModelRange[], asked: ModelRange): boolean {
   const ends = ranges

@@ -31,9 +31,9 @@ export interface ReplayedEntry {
   readonly term: Term;
   /** Undefined for Raft's own entries. */
   readonly command: MemberCommand | undefined;
-  /** Why no leader should have appended the command. */
+  /** Set if the command is invalid: the reason why the leader should not have appended it. */
   readonly objection?: string | undefined;
-  /** Undefined for a no-op, and for a list of members before the log names the first ones. */
+  /** Undefined for a no-op, and for a member list before the bootstrap entry. */
   readonly result: MemberCommandResult | undefined;
   readonly state: ModelState;
   readonly access: ModelAccess;
@@ -74,7 +74,7 @@ export class ModelLog {
     return entry;
   }
 
-  /** The answer of a store that has applied the log up to `index`. */
+  /** Returns the expected result of a range request at applied index `index`. */
   range(request: RangeRequest, index: LogIndex): StoreRangeResult | Refused {
     return this.#store.range(request, this.at(index).state);
   }
@@ -150,7 +150,7 @@ export class ModelLog {
   }
 }
 
-/** Whether it has a put, in any branch. */
+/** Returns whether the command contains a put, in any branch. */
 function mayPut(command: Command | RequestOp): boolean {
   if (command.type !== "txn") return command.type === "put";
   return [...command.request.success, ...command.request.failure].some(mayPut);

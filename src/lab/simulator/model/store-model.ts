@@ -1,5 +1,5 @@
-// The model of the store: all changes ever made, in one array and by key. It shares only types with db/mvcc, so that a
-// bug there can't hide itself.
+// The reference model of the MVCC store: every change ever made, in one array and indexed by key. It shares only types
+// with db/mvcc, so that a bug there cannot affect the expected results.
 import { countWhile, encodeText } from "../../../base/index.ts";
 import type {
   Applied,
@@ -44,7 +44,7 @@ export class ModelStore {
   revision = 1;
   compactRevision = -1;
   readonly leases = new Map<bigint, Lease>();
-  /** The ids that no put may grant, with the time after which a later bar removes them. */
+  /** The lease IDs that puts may not grant, each with the time after which `#bar` drops the restriction. */
   readonly #bars = new Map<LeaseId, number>();
   /** The cluster's time in the current command. */
   #timeMs = 0;
@@ -78,7 +78,7 @@ export class ModelStore {
     return this.seenAt(at).flatMap(({ key, lease }) => (lease === id ? [key] : []));
   }
 
-  /** The answer of this store, or of the one that it was at earlier revisions. */
+  /** Executes a range request. The second argument evaluates it against an earlier state of the store. */
   range(
     request: RangeRequest,
     { revision: current, compactRevision }: Pick<ModelStore, "revision" | "compactRevision"> = this,
@@ -121,7 +121,7 @@ export class ModelStore {
     return { result, events };
   }
 
-  /** The place of a key in `#keys`, or of the next one after it. */
+  /** Returns the position of a key in `#keys`, or its insertion point. */
   #placeOf(key: Uint8Array): number {
     return countWhile(this.#keys, (other) => order(other.key, key) < 0);
   }
@@ -210,7 +210,7 @@ export class ModelStore {
     return { type: "lease-expire", revision: keys.length > 0 ? revision + 1 : revision, expired: ended.length };
   }
 
-  /** No run has as many bars as a store removes at once. */
+  /** Blocks a lease ID for `barMs`, and drops all expired blocks. No run reaches the real store's limit per cleanup. */
   #bar(id: LeaseId, barMs: number): void {
     for (const [other, untilMs] of this.#bars) if (untilMs < this.#timeMs) this.#bars.delete(other);
     this.#bars.set(id, Math.max(this.#bars.get(id) ?? 0, this.#timeMs + barMs));
@@ -223,7 +223,7 @@ export class ModelStore {
     return isPlain || this.#bars.has(lease) ? { refused: "lease-not-found" } : undefined;
   }
 
-  /** The lease of a key after a put, given its lease before. Grants it, moves its deadline, or makes it ordinary. */
+  /** Returns a key's lease after a put. As needed, grants the lease, moves its deadline, or makes it ordinary. */
   #leaseAfter(request: PutRequest, before: LeaseId): LeaseId {
     const { lease = 0n, ignoreLease, ttlSeconds = 0, grantSeconds, replacesLease } = request;
     if (grantSeconds !== undefined)
@@ -346,7 +346,7 @@ export class ModelStore {
   }
 }
 
-/** A put can't grant a lease that an earlier one of its transaction names. */
+/** Rejects a put that grants a lease which an earlier put in the same transaction uses. */
 function checkSecondGrant(put: PutRequest, ops: readonly RequestOp[]): Refused | undefined {
   const first = ops.find((op) => op.type === "put" && op.request.lease === put.lease);
   return put.grantSeconds !== undefined && first?.request !== put ? { refused: "lease-exists" } : undefined;

@@ -1,4 +1,4 @@
-// The model of the rule that a transaction changes no key twice.
+// The reference model of etcd's rule that a transaction must not modify the same key twice.
 import type { RequestOp, TxnRequest } from "../../../db/mvcc/index.ts";
 import { covers, isOpen } from "./key-ranges.ts";
 

@@ -1,6 +1,6 @@
-// Limited bandwidth between replicas. As in the server, each link has two connections, and each sends one message after
-// the other: "bulk" has entries, proposals and chunks of a store, "urgent" has the rest. Urgent messages are small, so
-// the model gives both the full rate.
+// Limits the bandwidth between replicas. As in the server, each link has two connections that send their messages in
+// sequence: "bulk" carries entries, proposals and snapshot chunks, and "urgent" carries the rest. Urgent messages are
+// small, so the model gives both connections the full rate.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import type { EventQueue } from "../event-queue.ts";
 
@@ -34,7 +34,7 @@ export class Bandwidth {
     this.#queue.at(link.busyUntil[lane], depart);
   }
 
-  /** The bytes of all commands that appends have carried on a link, repetitions included. */
+  /** Returns the total size of the commands that AppendEntries messages have carried on a link, including resends. */
   entryBytes(ends: Pick<PeerMessage, "from" | "to">): number {
     return this.#linkOf(ends).entryBytes;
   }

@@ -1,10 +1,10 @@
 // Messages that are held at their receiver until a decision releases them.
 //
-// Random delays rarely make an answer arrive at the worst moment. A hold lets the fault injector wait for that moment:
+// Random delays rarely make a response arrive at the worst moment. A hold lets the fault injector wait for that moment:
 //
 //   hold      node 2 gets no ReadIndexResponse. It asks leader 1, and retries
 //   ...       node 3 becomes the leader, commits a write, and a client reads at node 2
-//   release   node 2 gets the answers of node 1, the oldest first
+//   release   node 2 gets the responses of node 1, the oldest first
 //
 // A held message has crossed the network, so a later partition doesn't lose it.
 import type { CoverageCounter } from "../coverage.ts";
@@ -15,7 +15,7 @@ import { RELEASED_AFTER_MS } from "./network.ts";
 
 interface HeldMessage {
   readonly deliver: () => void;
-  /** The counts at its arrival: elections won, processes of the receiver, and requests of the receiver. */
+  /** Counters at the message's arrival: leader changes, the receiver's starts, and the receiver's requests. */
   readonly leaders: number;
   readonly lives: number;
   readonly requests: number;
@@ -25,7 +25,7 @@ interface HeldMessage {
 interface Hold {
   readonly type: HoldableType;
   readonly messages: HeldMessage[];
-  /** The requests that the receiver has sent for this type of answer. */
+  /** The number of requests that the receiver has sent for this type of response. */
   requests: number;
 }
 

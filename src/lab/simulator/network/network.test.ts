@@ -18,7 +18,7 @@ interface Arrival {
   readonly at: number;
 }
 
-/** A network of two replicas and a client whose messages take 10 ms but for what the decisions say. */
+/** Creates a network of two replicas and a client. Messages take 10 ms unless `schedule` overrides that. */
 function networkOf(schedule: readonly Decision[] = []) {
   return networkWith(new ReplayedChoices({ settings: SETTINGS, names: NAMES, schedule }));
 }

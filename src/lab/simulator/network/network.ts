@@ -9,7 +9,7 @@ export type LossReason = "loss" | "partition";
 
 /** Observes the fate of each message. */
 export interface NetworkObserver<Message> {
-  /** Arrives now. */
+  /** Called when the message arrives. */
   delivered(message: Message, sent: Sent): void;
   dropped(message: Message, sent: Sent, reason: LossReason): void;
 }
@@ -42,7 +42,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
   readonly #observer: NetworkObserver<Message>;
   /** Messages sent so far, by link. */
   readonly #sent: Int32Array;
-  /** 1: the link carries nothing. */
+  /** For each link, 1 if it is cut. */
   readonly #cut: Uint8Array;
   /** Until when a link is clogged. */
   readonly #cloggedUntil: Float64Array;

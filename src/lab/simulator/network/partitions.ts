@@ -8,7 +8,7 @@ export interface PartitionShape {
   readonly situation: Situation | undefined;
 }
 
-/** Draws a shape over all nodes; `likely` is a node that matters, mostly the leader. */
+/** Picks a random partition. Shapes that target one node prefer `likely`, which is usually the leader. */
 export function drawCut(prng: Prng, { nodes, likely }: { nodes: readonly string[]; likely: string }): PartitionShape {
   const one = prng.chance(0.5) ? likely : prng.pick(nodes);
   const half = drawSide(prng, nodes);
@@ -49,7 +49,7 @@ export function linksWhere(nodes: readonly string[], isCut: (from: string, to: s
   return nodes.flatMap((from) => nodes.filter((to) => to !== from && isCut(from, to)).map((to) => `${from}>${to}`));
 }
 
-/** Half of the time a side of any size, otherwise every node falls on either side. */
+/** Picks one side of a partition: either by a coin flip for each node, or as a subset of uniformly random size. */
 function drawSide(prng: Prng, nodes: readonly string[]): ReadonlySet<string> {
   if (prng.chance(0.5)) return new Set(nodes.filter(() => prng.chance(0.5)));
   return new Set(prng.shuffle(nodes).slice(0, prng.integer({ from: 1, to: nodes.length })));

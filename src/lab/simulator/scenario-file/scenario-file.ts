@@ -21,7 +21,7 @@ export interface ScenarioFile {
   readonly expect: ExpectedOutcome;
 }
 
-/** The text of a file; `remarks` become comments at its top. */
+/** Serializes a scenario file. `remarks` become comments at the top. */
 export function formatScenarioFile(
   { scenario, expect }: ScenarioFile,
   { keelson, remarks = [] }: { readonly keelson: string; readonly remarks?: readonly string[] },
@@ -77,7 +77,7 @@ export function isExpected(expect: ExpectedOutcome, violation: RuleViolation | u
   return expect.oracle === violation.oracle && expect.rule === violation.rule;
 }
 
-/** Comments become empty lines, so that the lines of errors are right. */
+/** Parses JSON with line comments. They are blanked instead of removed, to keep the line numbers in errors correct. */
 function parseJson(text: string, file: string): unknown {
   try {
     return parseJsonInput(text.replaceAll(/^[^\S\n]*\/\/.*$/gm, ""));
@@ -164,7 +164,7 @@ function requireNames(
     throw new ScenarioFileError(`${place}: there is no ${stranger}; there are ${known.join(", ")}`);
 }
 
-/** An optional field of a file is absent, not undefined. */
+/** Returns a deep copy without the fields whose value is undefined. */
 function withoutAbsent<Fields extends object>(fields: Fields): Present<Fields> {
   return JSON.parse(JSON.stringify(fields));
 }

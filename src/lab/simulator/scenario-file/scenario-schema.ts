@@ -151,7 +151,7 @@ const limits = z.strictObject({
   syncedEvents: limit,
   storeChunkBytes: limit,
   chunksInFlightMax: limit,
-  // Scenarios of releases up to 0.2.0 have it. Revocations no longer have a rate.
+  // Accepted for scenarios from releases up to 0.2.0. Revocations are no longer rate limited.
   leaseRevokesPerSecond: limit,
   leaseBatchSize: whole(1, 100_000).optional(),
   orphanLeaseMs: limit,

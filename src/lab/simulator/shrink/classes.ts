@@ -1,4 +1,4 @@
-// The shrinking stages that remove decisions: whole classes first, then single ones.
+// The shrinking stages that remove decisions: first whole categories, such as all crashes, and then single decisions.
 import type { Decision } from "../faults/decisions.ts";
 import { removeParts } from "./remove-parts.ts";
 import type { Search, ShrinkSteps } from "./search.ts";

@@ -103,7 +103,7 @@ function clientsAsking({ decisions }: Scenario): readonly string[] {
   return [...new Set(asking)].sort((one, other) => numberOf(one) - numberOf(other));
 }
 
-/** Exactly these clients, named c1, c2, ... in their order. */
+/** Returns the scenario with only these clients, renumbered as c1, c2, ... */
 function withClients(
   scenario: Scenario,
   clients: readonly string[],

@@ -3,7 +3,7 @@
 import type { Decision } from "../faults/decisions.ts";
 import type { Search, ShrinkSteps } from "./search.ts";
 
-/** Tries plainer forms of each decision, the plainest first, until one is accepted. */
+/** Tries simpler forms of each decision, simplest first, until one of them still reproduces the failure. */
 export function* plainDecisions(search: Search): ShrinkSteps<void> {
   yield* search.attemptDecisions(search.best.decisions.map(rounded));
   for (let at = 0; at < search.best.decisions.length; at++) {
@@ -16,12 +16,12 @@ export function* plainDecisions(search: Search): ShrinkSteps<void> {
   }
 }
 
-/** All times in whole ms. */
+/** Rounds all of a decision's times to whole ms. */
 function rounded(decision: Decision): Decision {
   return withNumbers(decision, Math.round);
 }
 
-/** The decision with another value in place of each of its times. */
+/** Applies `change` to each of a decision's times and durations. */
 function withNumbers(decision: Decision, change: (ms: number) => number): Decision {
   const timed = "at" in decision ? { ...decision, at: change(decision.at) } : decision;
   if ("ms" in timed) return { ...timed, ms: change(timed.ms) };
@@ -30,10 +30,7 @@ function withNumbers(decision: Decision, change: (ms: number) => number): Decisi
   return timed;
 }
 
-/**
- * Forms that are easier to read, the easiest first. None that the decision already has, and none that follows a plainer
- * one in value.
- */
+/** Returns simpler variants of a decision, simplest first. The decision itself is not included. */
 function plainerForms(decision: Decision): readonly Decision[] {
   if (decision.type === "message") return plainerMessages(decision);
   const undamaged: Decision[] = [];
@@ -58,7 +55,7 @@ function plainerMessages(decision: Extract<Decision, { type: "message" }>): read
   return [[], ...singles, ...numbers].map((arrivals) => ({ ...decision, arrivesAfter: arrivals }));
 }
 
-/** Powers of ten below the value, then the value with one digit. */
+/** Returns the powers of ten below `value`, and then `value` rounded to one significant digit. */
 function plainerNumbers(value: number): readonly number[] {
   const magnitude = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, value))));
   const candidates = [1, 10, 100, 1000, 10_000].filter((each) => each < value);

@@ -3,9 +3,9 @@
 import type { ShrinkSteps } from "./search.ts";
 
 /**
- * Offers `keep` the list `current()` without one chunk at a time. If `keep` accepts, `current` must return that rest,
- * or less, from then on. Later chunks are tried first, because events after the failure matter least. Ends when no
- * single item can be removed.
+ * Calls `keep` with the list `current()` minus one chunk at a time. If `keep` returns true, `current` must return that
+ * shorter list, or a subset of it, from then on. Later chunks are tried first, because events after the failure matter
+ * least. Ends when no single item can be removed.
  */
 export function* removeParts<Item>(
   current: () => readonly Item[],

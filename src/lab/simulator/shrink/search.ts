@@ -12,7 +12,7 @@ export type ShrinkSteps<Result> = Generator<void, Result, void>;
 /** A scenario is cut off this many virtual ms after its violation. */
 const AFTERMATH_MS = 1;
 
-/** Seeds of election timeouts that are tried in place of the first one. */
+/** The number of alternative seeds to try. In a replay, the seed determines the election timeouts. */
 const OTHER_SEEDS = 8;
 
 export class Search {

@@ -29,7 +29,7 @@ export interface ShrinkProgress {
 
 /** The final state of the shrinker. */
 export interface ShrinkResult extends ShrinkProgress {
-  /** Nothing is left to try; false: the budget was spent. */
+  /** True if nothing is left to try, and false if `replaysMax` was reached. */
   readonly complete: boolean;
 }
 

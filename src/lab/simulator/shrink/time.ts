@@ -3,7 +3,7 @@ import { type Decision, isAction } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
 import { endingAt, type Search, type ShrinkSteps } from "./search.ts";
 
-/** Shares of the safety phase that may be enough, the shortest first. */
+/** The fractions of the safety phase's length to try, shortest first. */
 const SHARES = [0, 1 / 32, 1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4];
 
 /** Leaves out the liveness phase, and ends the safety phase as early as it can. */
@@ -28,13 +28,13 @@ export function* closeGaps(search: Search): ShrinkSteps<void> {
   }
 }
 
-/** The times of actions, ascending, each once; then the end of the safety phase. */
+/** Returns the distinct times of all actions and the end of the safety phase, in ascending order. */
 function actionTimes({ decisions, settings }: Scenario): readonly number[] {
   const times = decisions.filter(isAction).map(({ at }) => at);
   return [...new Set([...times, settings.safetyMs])].sort((one, other) => one - other);
 }
 
-/** Moves all actions at or after a time, and the end. */
+/** Shifts all actions at or after `from`, and the end of the safety phase, by `by` ms. */
 function shifted(scenario: Scenario, { from, by }: { from: number; by: number }): Scenario {
   const move = (decision: Decision): Decision => {
     return isAction(decision) && decision.at >= from ? { ...decision, at: decision.at + by } : decision;

@@ -1,4 +1,4 @@
-// Readings are true, and taking them changes nothing.
+// Tests that gauge readings are accurate, and do not affect the run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../../trace/index.ts";

@@ -6,7 +6,7 @@ import { electionMs } from "../settings.ts";
 import type { StoreContents } from "../system.ts";
 import type { World } from "../world.ts";
 
-/** One replica, from `at` until its next reading. */
+/** The state of one replica, valid from `at` until its next reading. */
 export interface GaugeReading {
   readonly at: number;
   readonly replica: string;
@@ -15,15 +15,13 @@ export interface GaugeReading {
    * that is down or paused.
    */
   readonly timerDue: number | undefined;
-  /** No election timeout is longer. */
+  /** The upper bound of the randomized election timeout. */
   readonly timeoutMaxMs: number;
-  /** The votes or pre-votes that it has counted in its current campaign. */
+  /** The votes or pre-votes that the replica has received in its current campaign. */
   readonly votes: readonly string[];
   /** Undefined while the process is down. */
   readonly store: Pick<StoreContents, "values" | "keyCount"> | undefined;
-  /**
-   * The writes that it has applied since its previous reading, and that changed no key: a failed compare, for example.
-   */
+  /** The writes applied since the previous reading that changed no key, such as a failed compare-and-set. */
   readonly ineffective: readonly { readonly index: LogIndex; readonly term: Term }[];
   readonly isDiskLost: boolean;
 }

@@ -47,7 +47,7 @@ export class Journal {
     for (const event of events) this.#trace?.(event);
   }
 
-  /** Hexadecimal, 16 digits: equal for equal runs. */
+  /** The run's fingerprint, as 16 hexadecimal digits. */
   get hash(): string {
     const digits = (hash: number) => hash.toString(16).padStart(8, "0");
     return `${digits(this.#one)}${digits(this.#other)}`;
