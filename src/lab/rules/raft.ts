@@ -4,49 +4,49 @@ import type { RuleFamily, RuleWords } from "./rule.ts";
 const REMEMBERED: RuleWords = {
   name: "a restart forgets nothing",
   did: "lost persistent state in a restart",
-  harm: "It can vote a second time in the same term, and then two members lead it.",
-  toChange: "Store term and vote before answering, and load them at the start.",
+  harm: "It can vote twice in the same term, which allows two leaders in that term.",
+  toChange: "Persist the term and vote before responding, and load them at startup.",
   paper: "Raft, Figure 2",
 };
 
 const COMMITTED: RuleWords = {
   name: "commits are final",
-  did: "called an entry committed that may still be replaced",
+  did: "committed an entry that may still be overwritten",
   harm: "A client would be told that its write is safe, and could lose it.",
   toChange:
-    "A follower commits only what its leader has committed, and only as far as the leader's message has verified its log.",
+    "A follower must not commit beyond the leader's commit index, or the last entry that AppendEntries verified.",
   paper: "Raft §5.3",
 };
 
 const MATCH_INDEX: RuleWords = {
-  name: "leaders know what followers have",
+  name: "accurate matchIndex",
   did: "is wrong about the entries that a follower holds",
-  harm: "It can count copies that don't exist, or send the same entries for ever.",
+  harm: "It can count copies that don't exist, or send the same entries forever.",
   toChange: "Update matchIndex only from a response in the current term, and never decrease it.",
   paper: "Raft §5.3",
 };
 
 const CONFLICTS: RuleWords = {
   name: "only conflicts are removed",
-  did: "removed entries that the leader has, too",
-  harm: "The leader counts them as stored: a confirmed write can be lost.",
+  did: "truncated entries that match the leader's log",
+  harm: "The leader counts them as replicated, so an acknowledged write can be lost.",
   toChange: "Truncate the log only at the first entry whose term differs from the leader's.",
   paper: "Raft §5.3",
 };
 
 const SNAPSHOT: RuleWords = {
   name: "snapshots are exact",
-  did: "has a snapshot that doesn't fit its log",
+  did: "has a snapshot that doesn't match its log",
   harm: "A member that restores it has a different state from the others.",
-  toChange: "A snapshot stands for exactly the committed entries up to its index, with their term and members.",
+  toChange: "A snapshot must cover exactly the committed entries up to its index, with their term and membership.",
   paper: "Raft §7",
 };
 
 const STALE_MESSAGES: RuleWords = {
-  name: "old messages change nothing",
-  did: "acted on a message of another term",
-  harm: "What was true in one term can be false in the next.",
-  toChange: "Ignore messages of earlier terms, and tell their sender the current one.",
+  name: "stale messages are ignored",
+  did: "acted on a message from another term",
+  harm: "Votes and acknowledgements from another term may no longer be valid.",
+  toChange: "Ignore messages from earlier terms, and reply with the current term.",
   paper: "Raft §5.1",
 };
 
@@ -59,7 +59,7 @@ const HEALED: RuleWords = {
 };
 
 const FULL_LINK: RuleWords = {
-  name: "a full link costs only time",
+  name: "large entries work on slow links",
   did: "let a large entry hold up its heartbeats, or sent it again",
   harm: "Large writes fail on a slow link.",
   toChange: "Let heartbeats overtake entries, and send entries again only after a loss.",
@@ -67,17 +67,17 @@ const FULL_LINK: RuleWords = {
 };
 
 const MEMBERS: RuleWords = {
-  name: "one change of members at a time",
-  did: "changed the members too early",
+  name: "one membership change at a time",
+  did: "changed the membership too early",
   harm: "Two majorities can then exist that share no member, each with a leader of its own.",
-  toChange: "Begin a change only after the last one, and an entry of the leader's own term, have committed.",
+  toChange: "Start a change only after the previous change and an entry from the current term have committed.",
   paper: "Raft §6",
 };
 
 export const EQUAL_STATES: RuleWords = {
-  name: "equal logs make equal states",
+  name: "identical logs produce identical states",
   did: "has a different state from a member with the same log",
-  harm: "Clients get different answers from different members.",
+  harm: "Clients get different results from different members.",
   toChange: "Apply the same entries in the same order everywhere, and let nothing else change the state.",
   paper: "Raft §5.3",
 };
@@ -88,8 +88,8 @@ export const RAFT_RULES = {
     story: "election",
     words: {
       name: "one leader per term",
-      did: "leads a term that has another leader",
-      harm: "Both can commit different entries in the same place.",
+      did: "became the second leader of its term",
+      harm: "Both can commit different entries at the same index.",
       toChange: "A member votes once in a term, and a candidate needs a majority.",
       paper: "Raft §5.2",
     },
@@ -99,9 +99,9 @@ export const RAFT_RULES = {
     story: "election",
     words: {
       name: "elected by a majority",
-      did: "leads without the votes of a majority",
+      did: "became leader without the votes of a majority",
       harm: "The others can elect a second leader for the same term.",
-      toChange: "A candidate leads only with the votes of a majority, given in this very term.",
+      toChange: "A candidate may become leader only with votes from a majority in its current term.",
       paper: "Raft §5.2",
     },
   },
@@ -120,10 +120,10 @@ export const RAFT_RULES = {
     meaning: "A candidate that asks again gets the vote that it was given before.",
     story: "vote",
     words: {
-      name: "a vote is repeated",
-      did: "refused a vote that it had given",
-      harm: "If the first answer was lost, the candidate never learns that it has won.",
-      toChange: "Answer yes to the same candidate again.",
+      name: "vote requests are idempotent",
+      did: "rejected a candidate that it had already voted for",
+      harm: "If the first response was lost, the candidate never learns that it has won.",
+      toChange: "Grant the vote again if the same candidate repeats its request in the same term.",
       paper: "Raft §5.1",
     },
   },
@@ -152,7 +152,7 @@ export const RAFT_RULES = {
     meaning: "A leader never removes or replaces its own entries.",
     words: {
       name: "a leader keeps its log",
-      did: "replaced entries in its own log while it led",
+      did: "replaced entries in its own log while it was the leader",
       harm: "Entries that its followers hold, or that have committed, are lost.",
       toChange: "A leader only appends to its log.",
       paper: "Raft §5.3",
@@ -161,10 +161,10 @@ export const RAFT_RULES = {
   "R5 log matching": {
     meaning: "Two logs with an entry of the same index and term are equal up to that entry.",
     words: {
-      name: "equal logs",
+      name: "log matching",
       did: "has a conflicting entry with the same index and term",
-      harm: "Members that agree on an index and its term no longer agree on what is before it.",
-      toChange: "A follower takes entries only if the entry before them has the same index and term.",
+      harm: "Members that agree on an index and its term no longer agree on the preceding entries.",
+      toChange: "A follower accepts entries only if its log matches prevLogIndex and prevLogTerm.",
       paper: "Raft §5.3",
     },
   },
@@ -172,9 +172,9 @@ export const RAFT_RULES = {
     meaning: "A leader holds every entry that committed in an earlier term.",
     story: "entry",
     words: {
-      name: "leaders have everything that committed",
-      did: "leads without an entry that had committed",
-      harm: "It replaces that entry on the others: a confirmed write is lost.",
+      name: "leaders have all committed entries",
+      did: "became leader without an entry that had committed",
+      harm: "It overwrites that entry on its followers, so an acknowledged write is lost.",
       toChange:
         "Vote only for a candidate whose last entry has a later term, or the same term and at least the same index.",
       paper: "Raft §5.4.1",
@@ -209,10 +209,10 @@ export const RAFT_RULES = {
     meaning: "A leader commits an entry by counting replicas only if the entry is from the current term.",
     story: "old-term-commit",
     words: {
-      name: "only entries of the own term commit by counting",
+      name: "only current-term entries commit by counting replicas",
       did: "committed an entry of an earlier term by counting its copies",
       harm: "A member without that entry can still be elected, and replace it (Figure 8 of the paper).",
-      toChange: "Count copies only for entries of the leader's own term; older ones commit with them.",
+      toChange: "Count replicas only for entries from the current term; earlier entries then commit indirectly.",
       paper: "Raft §5.4.2",
     },
   },
@@ -220,9 +220,9 @@ export const RAFT_RULES = {
     meaning: "A committed entry is on the disks of a quorum.",
     story: "minority-commit",
     words: {
-      name: "a majority has what is committed",
+      name: "committed entries are stored on a majority",
       did: "committed an entry before a majority had it on disk",
-      harm: "A member without that entry can be elected, and replace it: a confirmed write is lost.",
+      harm: "A member without that entry can be elected and overwrite it, so an acknowledged write is lost.",
       toChange: "Commit an entry when a majority has it on disk.",
       paper: "Raft §5.3",
     },
@@ -230,9 +230,9 @@ export const RAFT_RULES = {
   "R11 promises are durable": {
     meaning: "A message is sent only after the term, vote or entries that it confirms are on disk.",
     words: {
-      name: "promises are on disk first",
-      did: "made a promise that was not on its disk yet",
-      harm: "If it crashes now, it forgets the promise, and others rely on it.",
+      name: "persist before responding",
+      did: "confirmed a term, vote or entry before writing it to disk",
+      harm: "If it crashes now, it loses state that other members rely on.",
       toChange: "Write term, vote and entries to disk before sending a message that confirms them.",
       paper: "Raft, Figure 2",
     },
@@ -312,8 +312,8 @@ export const RAFT_RULES = {
   "R20 no leader deposed without need": {
     meaning: "A follower that loses only its link to the leader doesn't depose the leader.",
     words: {
-      name: "no election without need",
-      did: "lost its leadership without need",
+      name: "no unnecessary elections",
+      did: "lost its leadership unnecessarily",
       harm: "Writes wait for each new leader.",
       toChange: "Reject vote requests while the leader is active.",
       paper: "Raft §6",
@@ -332,9 +332,9 @@ export const RAFT_RULES = {
       "Unless it holds a leader lease, a leader confirms a follower's read only after it has heard from a quorum.",
     words: {
       name: "confirmed reads",
-      did: "answered a read without hearing from a majority",
+      did: "served a read without hearing from a majority",
       harm: "Another leader may have committed newer writes.",
-      toChange: "Hear from a majority before answering a read.",
+      toChange: "Confirm leadership with a majority before serving a read.",
       paper: "Raft §8",
     },
   },
@@ -354,10 +354,10 @@ export const RAFT_RULES = {
   "M3 last configuration in the log": {
     meaning: "A node uses the last configuration in its log, committed or not.",
     words: {
-      name: "the newest list of members counts",
+      name: "the latest configuration applies",
       did: "doesn't use the last configuration in its log",
       harm: "It counts the wrong members in a quorum.",
-      toChange: "Use a list of members from the moment it is in the log.",
+      toChange: "Use a configuration as soon as it is appended to the log.",
       paper: "Raft §6",
     },
   },
@@ -365,7 +365,7 @@ export const RAFT_RULES = {
     meaning: "A leader steps down once its removal has committed.",
     words: {
       name: "removed leaders step down",
-      did: "goes on leading after its removal",
+      did: "remains the leader after its removal",
       harm: "It leads a cluster that it no longer belongs to.",
       toChange: "Step down once the removal has committed.",
       paper: "Raft §6",

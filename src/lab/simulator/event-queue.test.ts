@@ -3,7 +3,7 @@ import test from "node:test";
 import { Prng } from "../../base/index.ts";
 import { EventQueue } from "./event-queue.ts";
 
-test("events happen in order of time, and those of one moment in the order in which they were scheduled", () => {
+test("EventQueue runs events in time order, and simultaneous events in scheduling order", () => {
   const prng = new Prng("queue");
   const queue = new EventQueue();
   const planned = Array.from({ length: 500 }, (_, order) => ({ at: prng.integer({ from: 0, to: 40 }), order }));
@@ -22,7 +22,7 @@ test("events happen in order of time, and those of one moment in the order in wh
   assert.equal(queue.happened, 500);
 });
 
-test("time does not pass an event that is not due yet", () => {
+test("EventQueue.step advances the clock without running an event that is not due", () => {
   const queue = new EventQueue();
   let happened = false;
   queue.after(10, () => {
@@ -34,7 +34,7 @@ test("time does not pass an event that is not due yet", () => {
   assert.deepEqual([queue.now, happened, queue.length], [10, true, 0]);
 });
 
-test("what is planned for the past happens now", () => {
+test("EventQueue runs an event scheduled in the past at the current time", () => {
   const queue = new EventQueue();
   queue.step(50);
   let at = 0;

@@ -81,7 +81,7 @@ export function checkLiveness(world: World, outsiders: Outsiders | undefined): R
   }
   const convergedAfterMs = world.queue.now - healedAt;
   world.run(SETTLED_AFTER * unit);
-  requireStableLeader(world, "R19 no election without need", "nothing had happened");
+  requireStableLeader(world, "R19 no election without need", "no fault was injected");
   writeLargeValue(world, core);
   cutOffOneFollower(world, core, cut);
   world.sweepIsDue();
@@ -157,7 +157,7 @@ function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void 
   requireStableLeader(
     world,
     "R21 a full link deposes no leader",
-    `a value of ${bytes} bytes had only filled the links`,
+    `the only load was a write of ${bytes} bytes`,
   );
   for (const [at, link] of links.entries()) {
     const sent = bandwidth.entryBytes(link) - (before[at] ?? 0);

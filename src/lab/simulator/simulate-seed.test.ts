@@ -7,7 +7,7 @@ import { simulateSeed } from "./simulate-seed.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 
-test("a list of decisions with any part left out can be replayed, and keeps every rule", () => {
+test("simulateSeed replays a subset of the recorded decisions without a violation", () => {
   const { settings, safetyMs, decisions = [] } = simulateSeed(seed, { voters: 3, record: true });
   assert.ok(decisions.length > 100, `${decisions.length} decisions`);
   for (const keep of [0, 2, 3, 5]) {
@@ -18,14 +18,14 @@ test("a list of decisions with any part left out can be replayed, and keeps ever
   }
 });
 
-test("without decisions there are no requests and no faults, and a leader is elected once", () => {
+test("replaying an empty schedule injects no faults, and elects exactly one leader", () => {
   const { violation, coverage } = simulateSeed(seed, { settings: defaultSettings, schedule: [] });
   assert.equal(violation, undefined);
   assert.deepEqual([coverage["messages lost"], coverage["crashes at any time"]], [undefined, undefined]);
   assert.equal(coverage["elections won"], 1, `seed ${seed}`);
 });
 
-test("a trace begins with its run, and its times never go back", async () => {
+test("a simulator trace starts with the run event, and its timestamps never decrease", async () => {
   const missing = new Set(["send", "deliver", "drop", "state", "persist", "client-invoke", "client-return"]);
   await searchSeeds("every type of event", 50, (each) => {
     const events: TraceEvent[] = [];

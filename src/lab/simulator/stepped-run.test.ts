@@ -16,7 +16,7 @@ const scenario: Scenario = {
   ],
 };
 
-test("a run in steps has the events of the whole run", () => {
+test("SteppedRun emits the same trace events as runScenario", () => {
   const [whole, stepped]: TraceEvent[][] = [[], []];
   runScenario(scenario, (event) => whole?.push(event));
   const run = new SteppedRun(scenario, (event) => stepped?.push(event));

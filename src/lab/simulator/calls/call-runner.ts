@@ -74,8 +74,8 @@ export class CallRunner {
       case "txn": {
         const conflict = conflictIn(call.request);
         const expected = conflict === "refused" ? { refused: "duplicate-key" } : undefined;
-        if (conflict !== "tolerated") requireAnswer("the check of a txn", checkTxn(call.request), expected);
-        // A compaction drops a put that its own revision deletes, which the ledger would take for a lost event.
+        if (conflict !== "tolerated") requireAnswer("txn validation", checkTxn(call.request), expected);
+        // Compaction drops a put that is deleted in the same revision, which the ledger would report as a lost event.
         if (conflict === "tolerated" && deletesOwnPut(call.request)) return false;
         return checkTxn(call.request) === undefined;
       }
@@ -108,7 +108,7 @@ export class CallRunner {
     const served = () => {
       const index = replica.appliedIndex;
       if (index < floor)
-        violated("L5 fresh reads", `${member.id} serves a call at index ${index}; ${floor} was committed before`);
+        violated("L5 fresh reads", `${member.id} served a read at index ${index}, but ${floor} was already committed`);
       serve();
     };
     waiting.reads.set(id, [...(waiting.reads.get(id) ?? []), served]);
@@ -131,7 +131,7 @@ export class CallRunner {
       // The response is rounded down to seconds.
       const endsBy = world.queue.now + (time === undefined ? 0 : 1000 * (time.remainingSeconds + 1));
       if (endsBy < Math.min(promisedUntil, leases.until(Number(id)))) {
-        violated("no lease ends early", `${member.id} gives lease ${id} less time than its holder was promised`);
+        violated("no lease ends early", `${member.id} reports a shorter TTL for lease ${id} than was acknowledged`);
       }
       // A leader that was just replaced may still renew a lease that its successor has revoked.
       if (time !== undefined) this.#requireGranted(query, time, isRenewal ? 0 : floor);
@@ -156,7 +156,7 @@ export class CallRunner {
     if (time.id === id && index >= floor && secondsMin <= remainingSeconds && remainingSeconds <= secondsMax) return;
     violated(
       "answers match the model",
-      `${type} of ${id}: lease ${time.id} never had ${remainingSeconds} of ${grantedSeconds} s`,
+      `${type} of ${id}: lease ${time.id} never had ${remainingSeconds} s left of a ${grantedSeconds} s TTL`,
     );
   }
 

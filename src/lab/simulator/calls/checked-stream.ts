@@ -76,7 +76,7 @@ export class CheckedStream {
   #take(): void {
     for (const response of this.#stream.take()) {
       const watcher = this.#watchers.get(response.watchId);
-      if (watcher === undefined) this.#broken(response.watchId, `gets ${response.type} after its end`);
+      if (watcher === undefined) this.#broken(response.watchId, `received ${response.type} after cancellation`);
       this.#check(watcher, response);
     }
   }
@@ -88,13 +88,13 @@ export class CheckedStream {
     if (response.type === "compacted") {
       const isTrue = next < response.compactRevision && response.compactRevision <= compactRevision;
       if (!isTrue)
-        this.#broken(watchId, `needs revision ${next}, and is ended by a compaction at ${response.compactRevision}`);
+        this.#broken(watchId, `at revision ${next} was wrongly cancelled by compaction at ${response.compactRevision}`);
       this.#watchers.delete(watchId);
       return;
     }
     const isInOrder =
       response.revision >= next - (response.type === "progress" ? 1 : 0) && response.revision <= revision;
-    if (!isInOrder) this.#broken(watchId, `needs revision ${next}, and gets ${response.type} of ${response.revision}`);
+    if (!isInOrder) this.#broken(watchId, `expected revision ${next}, but got ${response.type} at ${response.revision}`);
     watcher.next = response.revision + 1;
     const found = response.type === "events" ? response.events : [];
     const expected = this.#log.history.changes

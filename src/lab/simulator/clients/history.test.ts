@@ -15,7 +15,7 @@ const saw = (value: string | undefined): ClientAnswer => ({ type: "value", value
 const put = (value: string) => ({ kind: "put", key: 0, value }) as const;
 const get = { kind: "get", key: 0 } as const;
 
-test("a history that some order explains passes", () => {
+test("checkLinearizable accepts a linearizable history", () => {
   const history = [
     operation(get, [0, 1], saw(undefined)),
     operation(put("a"), [2, 9], ok),
@@ -28,7 +28,7 @@ test("a history that some order explains passes", () => {
   assert.equal(checkLinearizable(history), true);
 });
 
-test("a stale read is a violation, with the operation that cannot be placed", () => {
+test("checkLinearizable reports a stale read and names the operation", () => {
   const history = [operation(put("a"), [0, 1], ok), operation(put("b"), [2, 3], ok), operation(get, [4, 5], saw("a"))];
   assert.throws(
     () => checkLinearizable(history),
@@ -41,7 +41,7 @@ test("a stale read is a violation, with the operation that cannot be placed", ()
   );
 });
 
-test("a write of unknown outcome may take effect late, or never", () => {
+test("checkLinearizable allows an indeterminate write to take effect late or never", () => {
   const history = (seen: string) => [
     operation(put("a"), [0, 1], ok),
     operation(put("b"), [2, 3], undefined),
@@ -53,7 +53,7 @@ test("a write of unknown outcome may take effect late, or never", () => {
   assert.throws(() => checkLinearizable(history("c")), RuleBroken);
 });
 
-test("a write that took effect twice is a violation", () => {
+test("checkLinearizable reports a write that was applied twice", () => {
   const history = [operation({ kind: "append", key: 0, value: "x" }, [0, 9], ok), operation(get, [10, 11], saw("xx"))];
   assert.throws(() => checkLinearizable(history), RuleBroken);
 });

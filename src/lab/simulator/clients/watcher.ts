@@ -90,12 +90,12 @@ export class SimulatedWatcher {
     for (const response of stream.take()) {
       if (response.type === "compacted") {
         if (this.#keptUpWith === store)
-          violated("compaction ends no watcher that keeps up", `${this.#name} needs revision ${this.#next}`);
+          violated("compaction ends no watcher that keeps up", `${this.#name} was cancelled at revision ${this.#next}`);
         this.#skip(response.compactRevision);
         return;
       }
       if (response.revision < this.#next - (response.type === "progress" ? 1 : 0)) {
-        missed(`${response.type} of revision ${response.revision} after all before ${this.#next}`);
+        missed(`the watcher got ${response.type} at revision ${response.revision}, but expected ${this.#next} or later`);
       }
       // Resuming after this revision must miss nothing.
       this.#next = response.revision + 1;
@@ -126,9 +126,9 @@ export class SimulatedWatcher {
       }
     }
     const wrong = expected.findIndex((event, at) => event !== this.#events[at]);
-    if (wrong >= 0) missed(`instead of "${expected[wrong]}" it saw "${this.#events[wrong] ?? "nothing"}"`);
+    if (wrong >= 0) missed(`expected the watch event "${expected[wrong]}", but got "${this.#events[wrong] ?? "nothing"}"`);
     if (this.#events.length > expected.length) {
-      missed(`it saw "${this.#events[expected.length]}", which never happened`);
+      missed(`the watcher received "${this.#events[expected.length]}", which never happened`);
     }
     for (const each of this.#previous) this.#requirePrevious(each);
   }
@@ -151,13 +151,13 @@ export class SimulatedWatcher {
     if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
       return;
     const [expected, found] = [before, prevKv].map((version) => version && lineOfKv(version));
-    const detail = `before ${lineOfKv(kv)} it was told of ${found ?? "nothing"}, not of ${expected ?? "nothing"}`;
+    const detail = `the event for ${lineOfKv(kv)} has prevKv ${found ?? "none"}, expected ${expected ?? "none"}`;
     violated("a watcher is told the version before", detail);
   }
 
   /** The next revision was compacted: records the gap, and resumes at the oldest one left. */
   #skip(compactRevision: number): void {
-    if (compactRevision <= this.#next) missed("compacted, though nothing that it needs was");
+    if (compactRevision <= this.#next) missed("the watch was cancelled although its next revision was not compacted");
     this.#coverage.note("watcher ended by compaction");
     this.#gaps.push({ from: this.#next, to: compactRevision });
     this.#next = compactRevision;

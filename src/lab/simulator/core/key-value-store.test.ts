@@ -8,7 +8,7 @@ const write = (client: number, seq: number, what: Partial<CoreCommand>): CoreCom
   return { client, seq, kind: "put", key: 0, value: "", expected: "", ...what };
 };
 
-test("put, append and cas do what they say", () => {
+test("KeyValueStore applies put, append and compare-and-set", () => {
   const store = new KeyValueStore();
   assert.equal(store.get(0), undefined);
   assert.equal(store.apply(write(0, 1, { kind: "append", value: "a" })), "ok");
@@ -20,7 +20,7 @@ test("put, append and cas do what they say", () => {
   assert.deepEqual([store.get(0), store.get(7)], ["c", "d"]);
 });
 
-test("a repetition changes nothing and is answered as the first time, also after a snapshot", () => {
+test("KeyValueStore returns the original result for a duplicate write, even after a snapshot", () => {
   const store = new KeyValueStore();
   store.apply(write(1, 1, { value: "a" }));
   store.apply(write(2, 1, { kind: "cas", value: "b", expected: "a" }));
@@ -34,7 +34,7 @@ test("a repetition changes nothing and is answered as the first time, also after
   assert.equal(restored.hash, store.hash);
 });
 
-test("the hash depends on contents alone: not on the way there, and not on passing through a snapshot", () => {
+test("the KeyValueStore hash is independent of the write order, and survives a snapshot round trip", () => {
   const prng = new Prng("store");
   const store = new KeyValueStore();
   const hashes = new Set<number>();
@@ -47,14 +47,14 @@ test("the hash depends on contents alone: not on the way there, and not on passi
     assert.equal(KeyValueStore.decode(store.encode()).hash, store.hash);
     hashes.add(store.hash);
   }
-  assert.equal(hashes.size, 300, "every write changes the hash: its session if nothing else");
+  assert.equal(hashes.size, 300, "every write changes the hash, because it updates the session");
   const [one, other] = [new KeyValueStore(), new KeyValueStore()];
   for (const client of [0, 1]) one.apply(write(client, 1, { key: client, value: "x" }));
   for (const client of [1, 0]) other.apply(write(client, 1, { key: client, value: "x" }));
   assert.equal(one.hash, other.hash);
 });
 
-test("a command comes back from its bytes", () => {
+test("a core command survives an encoding round trip", () => {
   for (const command of [
     write(9, 70_000, { kind: "put", key: 300, value: "v" }),
     write(0, 1, { kind: "append", value: ",1" }),

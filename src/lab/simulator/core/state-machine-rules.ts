@@ -27,7 +27,7 @@ export function statesAreEqual(
     throw new RuleBroken(
       "state-hash",
       "S2 equal states",
-      `${id} has another state after entry ${index} than another replica had`,
+      `${id} has a different state from another replica after entry ${index}`,
     );
   }
 }
@@ -38,7 +38,7 @@ export function snapshotGivesStateBack(id: string, { store }: CoreProcess): void
     throw new RuleBroken(
       "state-hash",
       "S7 a snapshot gives the state back",
-      `${id}'s state changes on its way through a snapshot`,
+      `${id}'s state differs after saving and restoring a snapshot`,
     );
   }
 }

@@ -191,7 +191,7 @@ export class DatabaseSystem implements System, MemberListener {
     const newest = (): number =>
       Math.max(...runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision));
     if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(newest())))) {
-      violated("a watcher sees everything, once and in order", `not all have seen revision ${newest()}`);
+      violated("a watcher sees everything, once and in order", `a watcher did not reach revision ${newest()}`);
     }
     this.sweep({ isWhole: true });
     hashesAreEqual(runningMembers(this.members));
@@ -283,7 +283,7 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   #call(member: SimulatedMember | undefined, request: CallRequest): void {
-    assert(this.#calls !== undefined, "calls need the model, which `keelson replay` has");
+    assert(this.#calls !== undefined, "API calls need the model oracle; run this scenario with `keelson replay`");
     if (request.call.type === "auth") this.#service.signs = true;
     if (member !== undefined) this.#calls.make(member, request);
   }

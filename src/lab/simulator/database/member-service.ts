@@ -117,7 +117,7 @@ export class MemberService {
     const { client, seq, request } = message;
     const range = { key: keyOf(request) };
     const found = replica.watchable.store.range(range);
-    if (!("kvs" in found)) throw new Error("a read of the present is never refused");
+    if (!("kvs" in found)) throw new Error("the store rejected a read at the current revision");
     const [kv] = found.kvs;
     const index = replica.appliedIndex;
     const what = `get(k${request.key}) of c${client + 1}`;
@@ -178,7 +178,7 @@ function commandOf({ kind, key, value = "", expected = "" }: OperationRequest): 
 }
 
 function answerTo(result: MemberCommandResult): ClientAnswer {
-  if ("refused" in result) throw new Error(`a client's write was refused: ${result.refused}`);
+  if ("refused" in result) throw new Error(`a client's write was unexpectedly rejected: ${result.refused}`);
   switch (result.type) {
     case "put":
       return { type: "written", result: "ok", revision: result.revision };
@@ -187,6 +187,6 @@ function answerTo(result: MemberCommandResult): ClientAnswer {
     case "txn":
       return { type: "written", result: result.succeeded ? "swapped" : "refused", revision: result.revision };
     default:
-      throw new Error(`an answer of another kind: ${result.type}`);
+      throw new Error(`unexpected result type for a client's write: ${result.type}`);
   }
 }

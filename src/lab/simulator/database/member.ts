@@ -194,7 +194,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       if (life > known) replica.peerConnected(from.memberId, Math.min(from.version, this.version), this.clock);
       heardFrom.set(from.number, life);
       const fault = replica.receive(message, this.clock);
-      if (fault !== undefined) throw new AssertionError(`a member sends what no member sends: ${fault}`);
+      if (fault !== undefined) throw new AssertionError(`a peer sent an invalid message: ${fault}`);
       this.#observer?.received(this, message);
     });
   }
@@ -237,7 +237,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, clock, createNode };
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
     const replica = new Replica(options, past, this.clock);
-    if (node === undefined) throw new AssertionError("a replica makes its node at once");
+    if (node === undefined) throw new AssertionError("the Replica constructor did not create a Raft node");
     this.#observer?.recovered(this, replica, this.#servedIndex);
     const peers = this.#settings.knowsVersions === true ? this.world.settings.nodes.filter((id) => id !== this.id) : [];
     for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);

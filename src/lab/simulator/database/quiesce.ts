@@ -21,7 +21,7 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
   const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
   for (let ms = 0; hasLeases(); ms += STEP_MS) {
     tidyUp(world, members);
-    if (ms >= LEASES_WITHIN_MS) broken("a lease that nobody keeps alive ends", "there are some left");
+    if (ms >= LEASES_WITHIN_MS) broken("a lease that nobody keeps alive ends", "some leases have not expired");
     if (ms < HANDING_OVER_MS && prng.chance(0.15)) handOver(world, prng.pick(members));
     world.run(STEP_MS);
   }
@@ -32,7 +32,7 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
   let isThere = false;
   for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
   if (!isThere) {
-    if (lacksFirstMembers(members)) broken("the log names the first members", "no member has applied that entry");
+    if (lacksFirstMembers(members)) broken("the log names the first members", "no member has applied the bootstrap entry");
     requireNamesAndVotes(members);
     const states = members.map(({ id, running: process, retired }) => {
       return process === undefined ? `${id} ${retired ? "gone" : "down"}` : `${id} applied ${process.appliedIndex}`;
@@ -51,7 +51,7 @@ export function requireAnswers({ leader }: QuiescingWorld, members: readonly Sim
   const voters = leader?.running?.node.membership.voters ?? [];
   const silent = members.find(({ id, excluded, owesAnswer }) => owesAnswer && !excluded && voters.includes(id));
   if (silent !== undefined)
-    broken("a healed member answers", `${silent.id} has a read or a renewal from before the healing`);
+    broken("a healed member answers", `${silent.id} has not completed a read or lease renewal from the fault phase`);
 }
 
 /**
@@ -95,8 +95,8 @@ function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMemb
 function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
   for (const { id, running: process } of runningMembers(members)) {
     const [unnamed, waiting] = [unnamedIn(process), waitingIn(process)];
-    if (unnamed !== undefined) broken("a member that published itself is known", `${id} does not know ${unnamed}`);
-    if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} waits`);
+    if (unnamed !== undefined) broken("a member that published itself is known", `${id} lacks the name of member ${unnamed}`);
+    if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} is still not a Raft voter`);
   }
 }
 

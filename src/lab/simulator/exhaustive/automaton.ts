@@ -153,7 +153,7 @@ function handle(node: RaftNode, { input, at }: TimedInput): void {
       return;
     }
     case "restart":
-      assert(false, "a restart makes another node");
+      assert(false, "a restart must be handled by creating a new node");
   }
 }
 

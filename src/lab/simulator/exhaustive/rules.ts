@@ -27,7 +27,7 @@ export function requireRules(
   const others = replicas.filter((replica) => replica !== changed);
   if (isLeader) {
     const rival = others.find((other) => (messageSets.ofLeader(other.id, term) & messages) !== 0n);
-    if (rival !== undefined) violated("R1 election safety", `${id} and ${rival.id} lead term ${term}`);
+    if (rival !== undefined) violated("R1 election safety", `${id} and ${rival.id} both lead term ${term}`);
     const missing = committed.findIndex((each, at) => each.term < term && log[at] !== each.entry);
     if (missing >= 0)
       violated("R6 leader completeness", `${id} leads term ${term} without committed entry ${missing + 1}`);
@@ -36,13 +36,13 @@ export function requireRules(
   const shared = Math.min(commitIndex, committed.length);
   const wrong = committed.slice(0, shared).findIndex(({ entry }, at) => log[at] !== entry);
   if (wrong >= 0)
-    violated("R7 state machine safety", `${id} commits another entry ${wrong + 1} than was committed before`);
+    violated("R7 state machine safety", `${id} commits an entry that conflicts with committed entry ${wrong + 1}`);
   if (commitIndex <= committed.length) return committed;
   const holders = replicas.filter((replica) => replica.log[commitIndex - 1] === log[commitIndex - 1]);
   if (2 * holders.length <= replicas.length)
     violated(
       "R10 commit is durable on a quorum",
-      `entry ${commitIndex}, which ${id} commits, is on ${holders.length} disk`,
+      `entry ${commitIndex}, which ${id} commits, is on only ${holders.length} disk`,
     );
   return [...committed, ...log.slice(committed.length, commitIndex).map((entry) => ({ entry, term }))];
 }

@@ -148,7 +148,7 @@ class Search {
     this.#steps++;
     const { place, input, dies } = event;
     const replica = state.replicas[place];
-    assert(replica !== undefined, "events happen to replicas");
+    assert(replica !== undefined, "the event's replica exists");
     const at = input === TIMEOUT ? state.at + TIMEOUT_MS : state.at;
     const transitions = this.#transitionsOf(replica, { messages: 0n, at });
     const steps = dies ? transitions.crashes : transitions.steps;
@@ -224,7 +224,7 @@ function pathTo(state: State): readonly string[] {
 }
 
 function textOf({ place, input, dies }: Event): string {
-  const end = dies ? ", and crashes before anything of that is on its disk" : "";
+  const end = dies ? ", and crashes before persisting the result" : "";
   const id = NODES[place];
   switch (input.type) {
     case "timeout":
@@ -234,7 +234,7 @@ function textOf({ place, input, dies }: Event): string {
     case "restart":
       return `${id} crashes and restarts`;
     case "message":
-      return `${id} receives ${input.message.type} of ${input.message.from}, term ${input.message.term}${end}`;
+      return `${id} receives ${input.message.type} from ${input.message.from}, term ${input.message.term}${end}`;
   }
 }
 

@@ -3,7 +3,7 @@ import test from "node:test";
 import { Prng } from "../../../base/index.ts";
 import { exponential, heavyTailed, logUniform } from "./distributions.ts";
 
-test("waiting times are those that the natural logarithm gives", () => {
+test("exponential matches a reference implementation that uses Math.log", () => {
   const [ours, theirs] = [new Prng("exponential"), new Prng("exponential")];
   for (let draw = 0; draw < 10_000; draw++) {
     const expected = -Math.log(1 - theirs.float()) * 20;
@@ -11,7 +11,7 @@ test("waiting times are those that the natural logarithm gives", () => {
   }
 });
 
-test("log-uniform amounts lie in their range, about as many in each doubling", () => {
+test("logUniform stays within its range, and is uniform on a logarithmic scale", () => {
   const prng = new Prng("log-uniform");
   const counts = [0, 0, 0, 0];
   for (let draw = 0; draw < 8000; draw++) {
@@ -23,10 +23,10 @@ test("log-uniform amounts lie in their range, about as many in each doubling", (
   for (const count of counts) assert.ok(Math.abs(count - 2000) < 200, `${counts} are about equal`);
 });
 
-test("a delay with a heavy tail is mostly near its typical value, and now and then far from it", () => {
+test("heavyTailed returns mostly typical delays, with occasional outliers", () => {
   const prng = new Prng("tail");
   const delays = Array.from({ length: 10_000 }, () => heavyTailed(prng, 10));
   assert.ok(delays.every((delay) => delay >= 0));
   const far = delays.filter((delay) => delay > 30).length;
-  assert.ok(far > 20 && far < 200, `${far} of 10000 are far out`);
+  assert.ok(far > 20 && far < 200, `${far} of 10000 are outliers`);
 });

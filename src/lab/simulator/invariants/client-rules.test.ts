@@ -4,7 +4,7 @@ import { answersAlike, noteCommand, OperationTable, tookEffectAt } from "./clien
 
 const command = (seq: number) => ({ client: 0, seq, kind: "put", key: 0, value: `${seq}`, expected: "" }) as const;
 
-test("a write that is committed after its client has gone on took effect nowhere, and the claimed order says so", () => {
+test("tookEffectAt returns undefined for a write that commits after its client's next write", () => {
   const operationTable = new OperationTable();
   for (const seq of [1, 2]) operationTable.begin(0, seq, 0);
   noteCommand(operationTable, command(2), 1);
@@ -14,5 +14,5 @@ test("a write that is committed after its client has gone on took effect nowhere
 
   assert.equal(tookEffectAt(operationTable.of(0, 2), "put"), 1);
   assert.equal(tookEffectAt(operationTable.of(0, 1), "put"), undefined);
-  assert.equal(tookEffectAt({ floor: 0, committedAt: 2 }, "get"), 2, "a read is placed where its state was");
+  assert.equal(tookEffectAt({ floor: 0, committedAt: 2 }, "get"), 2, "a read takes effect at its applied index");
 });

@@ -39,7 +39,7 @@ export class OperationTable {
   of(client: number, seq: number): OperationFacts {
     const session = this.#sessions.get(keyOf(client, seq));
     if (session === undefined)
-      violated("L3 no phantoms", `operation ${seq} of client ${client + 1} was never asked for`);
+      violated("L3 no phantoms", `operation ${seq} of client ${client + 1} was never requested`);
     return session;
   }
 }
@@ -59,7 +59,7 @@ export function noteCommand(
   if (session.failed === true) {
     violated(
       "L3 no phantoms",
-      `operation ${seq} of client ${client + 1} failed for certain, and is committed at ${index}`,
+      `operation ${seq} of client ${client + 1} was reported as failed, but committed at ${index}`,
     );
   }
   return isRepeated;
@@ -79,7 +79,7 @@ export function answersAlike(
   if (session.result !== result) {
     violated(
       "L4 exactly once",
-      `${id} answers operation ${seq} of client ${client + 1} with ${result}; before it was ${session.result}`,
+      `${id} returned ${result} for operation ${seq} of client ${client + 1}; the first result was ${session.result}`,
     );
   }
 }
@@ -91,7 +91,7 @@ export function acknowledgedIsCommitted(
   what: string,
 ): void {
   if (committedAt === undefined || committedAt > committed.length) {
-    violated("L2 acknowledged writes are committed", `${what} was acknowledged, and is not committed`);
+    violated("L2 acknowledged writes are committed", `${what} was acknowledged, but is not committed`);
   }
 }
 
@@ -103,7 +103,7 @@ export function readSeesCommitted(
   if (index < floor) {
     violated(
       "L5 fresh reads",
-      `${id} answered ${what} from its state at ${index}; ${floor} was committed when it was asked`,
+      `${id} answered ${what} from its state at ${index}; ${floor} was committed before the read began`,
     );
   }
 }

@@ -92,7 +92,7 @@ export function findsItsPromises(
     );
   }
   if (term === synced.currentTerm && synced.votedFor !== undefined && vote !== synced.votedFor) {
-    violated("R2 the vote survives a restart", `${id} found a vote for ${vote}; one for ${synced.votedFor} was synced`);
+    violated("R2 the vote survives a restart", `${id} recovered votedFor=${vote}, but had synced ${synced.votedFor}`);
   }
 }
 
@@ -129,7 +129,7 @@ export function repeatsItsVote(
   // The vote no longer matters if a leader has been elected, or has extended the log, in the meantime.
   if (!asked || node.leader !== undefined || handed.lastTerm > lastLogTerm) return;
   if (handed.lastTerm === lastLogTerm && handed.lastIndex > index) return;
-  violated("R2 a vote is repeated", `${id} refused ${from} the vote that it had given it in term ${term}`);
+  violated("R2 a vote is repeated", `${id} rejected ${from}'s repeated request after voting for it in term ${term}`);
 }
 
 /** R22, §8: without a lease, a leader may confirm a read immediately only if it forms a quorum with the requester. */
@@ -142,7 +142,7 @@ export function confirmsReads(
   const { from, context } = request;
   if (!messages.some((one) => one.type === "ReadIndexResponse" && one.to === from && one.context === context)) return;
   if (!isQuorumOf(node.membership, new Set([id, from])))
-    violated("R22 a quorum confirms a read", `${id} answered a read of ${from} at once, but the two are no quorum`);
+    violated("R22 a quorum confirms a read", `${id} confirmed a read for ${from} without contacting a quorum`);
 }
 
 /** Records the end of a candidate's log, which cannot change during the candidacy. */
@@ -198,7 +198,7 @@ export function promisesAreDurable({ id, durable, running }: WatchedReplica, mes
   const campaigns = running?.node.role === "candidate" && term === message.term;
   if (message.type === "RequestVote" && !campaigns) return;
   if ((promise.lastIndex ?? 0) > durable.log.lastIndex) {
-    broken(message, `it is about entry ${promise.lastIndex}, and its durable log ends at ${durable.log.lastIndex}`);
+    broken(message, `that refers to entry ${promise.lastIndex}, and its durable log ends at ${durable.log.lastIndex}`);
   }
 }
 

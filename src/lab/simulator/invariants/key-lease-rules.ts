@@ -83,7 +83,7 @@ export class KeyLeaseRules {
       const leftOf = (ms: number, since: number) => ms - (now - since) * this.#speedMax;
       const leftMs = Math.min(leftOf(1000 * ttlSeconds, putAt), leftOf(tenure.orphanLeaseMs, orphanedAt));
       if (leftMs > ROUNDING_MS)
-        violated("no lease ends early", `entry ${index} ends key lease ${id} ${Math.floor(leftMs)} ms before its time`);
+        violated("no lease ends early", `entry ${index} expires key lease ${id} ${Math.floor(leftMs)} ms too early`);
     }
   }
 
@@ -100,7 +100,7 @@ export class KeyLeaseRules {
       if (lateMs > ROUNDING_MS)
         violated(
           "no lease ends late",
-          `the leader has not proposed to end key lease ${id}, due ${Math.ceil(lateMs)} ms ago`,
+          `the leader has not proposed to expire key lease ${id}, due ${Math.ceil(lateMs)} ms ago`,
         );
     }
   }

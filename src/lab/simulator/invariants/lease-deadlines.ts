@@ -111,7 +111,7 @@ export class LeaseDeadlines {
     if (this.#hasCheckpoint(id, this.#appliedIndex) && this.#hasCheckpoint(id, this.#leader.replica.appliedIndex))
       violated(
         "no lease ends early",
-        `the leader of term ${this.term} renews lease ${id} while its checkpoint is in force`,
+        `the leader of term ${this.term} renewed lease ${id} without clearing its checkpoint`,
       );
   }
 
@@ -263,7 +263,7 @@ export class LeaseDeadlines {
     if (remainingSeconds <= secondsMax) return;
     violated(
       "no lease ends late",
-      `a checkpoint leaves lease ${id} ${remainingSeconds} s; it has at most ${secondsMax} s`,
+      `a checkpoint records ${remainingSeconds} s for lease ${id}, but at most ${secondsMax} s remain`,
     );
   }
 }

@@ -64,7 +64,7 @@ export class LeasePromises {
         if (isThere) seenAt.add(running);
         else if (seenAt.has(running)) {
           if (now < until)
-            violated("no lease ends early", `at ${id} lease ${lease} ended ${until - now} ms before what was promised`);
+            violated("no lease ends early", `lease ${lease} expired ${until - now} ms too early on ${id}`);
           this.#coverage.note("lease ended in time");
           this.#promises.delete(lease);
           break;

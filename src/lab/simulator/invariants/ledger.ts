@@ -61,7 +61,7 @@ export class Ledger {
       for (const { type, kv } of events) {
         if (decodeText(kv.key) >= FIRST_KEY_OF_CALLS) continue;
         const value = decodeText(kv.value);
-        if (type === "put" && seen.has(value)) broken("no put happens twice", `${value} again at revision ${revision}`);
+        if (type === "put" && seen.has(value)) broken("no put happens twice", `${value} was put again at revision ${revision}`);
         if (type === "put") seen.add(value);
       }
     }
@@ -76,12 +76,12 @@ export class Ledger {
     let expected = Math.max(2, store.compactRevision, isWhole ? 0 : (this.#compared.get(store) ?? 0));
     this.#compared.set(store, store.revision + 1);
     for (const { revision, events } of store.history({ from: expected, to: store.revision })) {
-      if (revision !== expected) broken("revisions have no gaps", `${revision} comes where ${expected} should`);
+      if (revision !== expected) broken("revisions have no gaps", `expected revision ${expected}, got ${revision}`);
       expected++;
       if (revision < this.#next) this.#compare(revision, events);
       else this.#note(revision, events);
     }
-    if (expected <= store.revision) broken("revisions have no gaps", `there is nothing from ${expected} on`);
+    if (expected <= store.revision) broken("revisions have no gaps", `the revisions from ${expected} on are missing`);
   }
 
   /**
@@ -105,7 +105,7 @@ export class Ledger {
     const found = store.range({ ...ALL_KEYS, revision: at });
     if (!("kvs" in found)) broken("what was not compacted can be read", `revision ${at}: ${found.refused}`);
     const difference = firstDifference(expected, found.kvs, { isSame: isSameKv, lineOf: lineOfKv });
-    if (difference !== undefined) broken("reads of the past see the past", `at revision ${at} ${difference}`);
+    if (difference !== undefined) broken("reads of the past see the past", `at revision ${at}: ${difference}`);
     const counted = store.range({ ...ALL_KEYS, revision: at, countOnly: true });
     if ("count" in counted && counted.count === expected.length) return;
     broken("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
@@ -132,12 +132,12 @@ export class Ledger {
     const key = decodeText(kv.key);
     const before = this.versionOf(key, revision);
     if (type === "delete" && before === undefined)
-      broken("generations", `${revision} deletes ${key}, which is not there`);
+      broken("generations", `revision ${revision} deletes ${key}, which does not exist`);
     const version = 1 + (before?.version ?? 0);
     const createRevision = before?.createRevision ?? revision;
     const isRight = kv.modRevision === revision && kv.version === version && kv.createRevision === createRevision;
     if (type === "put" && !isRight)
-      broken("generations", `${lineOfKv(kv)} is not version ${version} of ${createRevision}`);
+      broken("generations", `${lineOfKv(kv)} should have version ${version} and create revision ${createRevision}`);
     const versions = this.#versions.get(key) ?? [];
     versions.push({ revision, kv: type === "put" ? kv : undefined });
     this.#versions.set(key, versions);
@@ -156,7 +156,7 @@ export function requireLeasesOfKeys(store: Store): void {
   for (const { key, lease } of "kvs" in found ? found.kvs : []) {
     if (lease === 0n) continue;
     if (store.lease(lease) === undefined)
-      broken("the keys of a lease end with it", `${decodeText(key)} outlived ${lease}`);
+      broken("the keys of a lease end with it", `${decodeText(key)} outlived lease ${lease}`);
     attached.set(lease, [...(attached.get(lease) ?? []), decodeText(key)]);
   }
   for (const { id } of store.leases()) {
@@ -208,17 +208,17 @@ function firstDifference<Item>(
 ): string | undefined {
   for (const [at, wanted] of expected.entries()) {
     const other = found[at];
-    if (other === undefined) return `instead of "${lineOf(wanted)}" there is nothing`;
-    if (!isSame(wanted, other)) return `instead of "${lineOf(wanted)}" there is "${lineOf(other)}"`;
+    if (other === undefined) return `expected "${lineOf(wanted)}", got nothing`;
+    if (!isSame(wanted, other)) return `expected "${lineOf(wanted)}", got "${lineOf(other)}"`;
   }
   const extra = found[expected.length];
-  return extra === undefined ? undefined : `there is also "${lineOf(extra)}"`;
+  return extra === undefined ? undefined : `unexpected "${lineOf(extra)}"`;
 }
 
 function requireRefused(store: Store, { at, reason }: { readonly at: number; readonly reason: string }): void {
   const found = store.range({ ...ALL_KEYS, revision: at });
   if ("refused" in found && found.refused === reason) return;
-  broken("reads outside of the history are refused", `revision ${at} is not refused as ${reason}`);
+  broken("reads outside of the history are refused", `a read at revision ${at} did not fail with ${reason}`);
 }
 
 function broken(rule: RuleName, detail: string): never {

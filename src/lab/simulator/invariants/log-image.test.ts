@@ -15,17 +15,17 @@ function imageOf(...entries: Entry[]): LogImage {
   return image;
 }
 
-test("hashes are equal exactly where everything up to there is equal", () => {
+test("LogImage hashes are equal if and only if the log prefixes are equal", () => {
   const one = imageOf(noOp(1, 1), noOp(2, 1), noOp(3, 2));
   const other = imageOf(noOp(1, 1), noOp(2, 2), noOp(3, 2));
   assert.equal(one.hashAt(1), other.hashAt(1));
   assert.notEqual(one.hashAt(2), other.hashAt(2));
-  assert.notEqual(one.hashAt(3), other.hashAt(3), "the same entry after another log");
+  assert.notEqual(one.hashAt(3), other.hashAt(3), "the same entry after a different prefix");
   other.store({ snapshot: undefined, entries: [noOp(2, 1), noOp(3, 2)] }, 0);
   assert.equal(one.hashAt(3), other.hashAt(3));
 });
 
-test("entries replace what stands from the first one's index on, memberships too", () => {
+test("LogImage.store overwrites the conflicting suffix, including membership entries", () => {
   const image = imageOf(noOp(1, 1), change(2, "n1", "n2"), noOp(3, 1), change(4, "n1", "n2", "n3"));
   assert.deepEqual(image.membershipAt(4).voters, ["n1", "n2", "n3"]);
   assert.deepEqual(image.membershipAt(3).voters, ["n1", "n2"]);
@@ -35,7 +35,7 @@ test("entries replace what stands from the first one's index on, memberships too
   assert.deepEqual(image.membershipAt(3).voters, ["n1", "n2"]);
 });
 
-test("compaction changes nothing about what stays, nor does a copy share it", () => {
+test("LogImage.compactTo preserves the remaining entries, and does not affect copies", () => {
   const image = imageOf(noOp(1, 1), change(2, "n1", "n2"), noOp(3, 1), noOp(4, 1));
   const whole = image.copy();
   const membership = image.membershipAt(3);
@@ -49,7 +49,7 @@ test("compaction changes nothing about what stays, nor does a copy share it", ()
   assert.equal(whole.entries.length, 4);
 });
 
-test("a snapshot replaces the whole log", () => {
+test("storing a snapshot in a LogImage replaces the whole log", () => {
   const image = imageOf(noOp(1, 1), noOp(2, 1));
   const snapshot = { lastIncludedIndex: 9, lastIncludedTerm: 3, membership: first, state: new Uint8Array(0) };
   image.store({ snapshot, entries: [noOp(10, 3)] }, 77);

@@ -53,7 +53,7 @@ export function truncatesOnlyConflicts(
   }
   // If a Ready covers several inputs, the entry may have been truncated and then appended again.
   if (handed.termAt(first.index) === first.term && inputs === 1) {
-    violated("R14 only conflicts are removed", `${id} replaced its entry ${first.index}@${first.term} by itself`);
+    violated("R14 only conflicts are removed", `${id} replaced its entry ${first.index}@${first.term} without a conflict`);
   }
 }
 
@@ -70,7 +70,7 @@ export function logMatching(
     const known = truth.prefixes.get(key);
     if (known === undefined) truth.prefixes.set(key, hash);
     else if (known !== hash) {
-      violated("R5 log matching", `${id} has entry ${index}@${term} after a different log than another replica had`);
+      violated("R5 log matching", `${id} has entry ${index}@${term} with a log prefix that differs from another replica's`);
     }
   }
 }
@@ -119,7 +119,7 @@ export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: Observe
   if (term !== undefined && term !== node.term) {
     violated(
       "R9 own-term commit",
-      `${id}, leader of term ${node.term}, committed entry ${node.commitIndex}@${term} by counting`,
+      `${id}, leader of term ${node.term}, committed entry ${node.commitIndex}@${term} by counting replicas`,
     );
   }
 }
@@ -138,7 +138,7 @@ export function commitIsDurable(
     if (durable.log.baseIndex >= index || durable.log.hashAt(index) === hash) holders.add(id);
   }
   if (!isQuorumOf(membership, holders)) {
-    const on = [...holders].join(" ") || "nobody";
+    const on = [...holders].join(" ") || "(none)";
     const quorum = votersText(membership);
     violated(
       "R10 commit is durable on a quorum",
@@ -158,7 +158,7 @@ export function matchGrows(
   const key = keyOf(node.term, follower.number);
   const before = matches.get(key) ?? 0;
   if (match < before) {
-    violated("R13 matchIndex grows", `${id} took ${follower.id} back from ${before} to ${match} in term ${node.term}`);
+    violated("R13 matchIndex grows", `${id} lowered the matchIndex of ${follower.id} from ${before} to ${match} in term ${node.term}`);
   }
   matches.set(key, match);
 }
@@ -214,10 +214,10 @@ export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: Obse
 /** R7, §5.4.3: no two replicas ever have different entries committed at an index. */
 export function committedIsEqual(truth: GroundTruth, id: string, index: LogIndex, hash: number | undefined): void {
   if (index > truth.committed.length) {
-    violated("R7 state machine safety", `${id} takes entry ${index} for committed, which no leader committed`);
+    violated("R7 state machine safety", `${id} treats entry ${index} as committed, but no leader committed it`);
   }
   if (committedHash(truth, index) !== hash) {
-    violated("R7 state machine safety", `${id} has another log up to the committed entry ${index}`);
+    violated("R7 state machine safety", `${id}'s log differs from the committed log at or before entry ${index}`);
   }
 }
 
@@ -236,7 +236,7 @@ export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: Watc
   if (running === undefined) return;
   const { handed, handedCommit } = running;
   if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(truth, handedCommit)) {
-    violated("R7 state machine safety", `${id} has another log up to the committed entry ${handedCommit}`);
+    violated("R7 state machine safety", `${id}'s log differs from the committed log at or before entry ${handedCommit}`);
   }
 }
 
@@ -247,7 +247,7 @@ export function recoversWhatWasSynced(
 ): void {
   if ([synced, written].some((log) => found.lastIndex === log.lastIndex && found.lastHash === log.lastHash)) return;
   const [now, before] = [found, synced].map(({ lastIndex, lastTerm }) => `entry ${lastIndex} of term ${lastTerm}`);
-  violated("D1 synced writes survive", `${id} found a log up to ${now} after a crash; one up to ${before} was synced`);
+  violated("D1 synced writes survive", `${id} recovered its log up to ${now}, but had synced it up to ${before}`);
 }
 
 /**

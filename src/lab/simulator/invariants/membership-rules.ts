@@ -21,7 +21,7 @@ export function configurationsOverlap(truth: GroundTruth, replicas: readonly Wat
   for (const [at, one] of inUse.entries()) {
     for (const other of inUse.slice(at + 1)) {
       if (haveDisjointQuorums(one, other)) {
-        violated("M1 configurations overlap", `${JSON.stringify(one)} and ${JSON.stringify(other)} can decide apart`);
+        violated("M1 configurations overlap", `${JSON.stringify(one)} and ${JSON.stringify(other)} have disjoint quorums`);
       }
     }
   }
@@ -49,13 +49,13 @@ export function oneChangeAtATime(
     if (before !== undefined && before.index > node.commitIndex) {
       violated(
         "M2 one change at a time",
-        `${id} began change ${entry.index} while change ${before.index} was not committed`,
+        `${id} appended membership change ${entry.index} while change ${before.index} was not committed`,
       );
     }
     if ((handed.termAt(node.commitIndex) ?? node.term) < node.term) {
       violated(
         "M2 no change before a commit of the term",
-        `${id} began change ${entry.index} before committing in term ${node.term}`,
+        `${id} appended membership change ${entry.index} before committing in term ${node.term}`,
       );
     }
   }
@@ -78,7 +78,7 @@ export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }:
   if (handed.lastChange <= node.commitIndex && handed.lastIndex === node.lastIndex) {
     violated(
       "M5 a removed leader steps down",
-      `${id} leads on although its removal at ${handed.lastChange} is committed`,
+      `${id} is still the leader although its removal at ${handed.lastChange} is committed`,
     );
   }
 }
@@ -93,7 +93,7 @@ export function transferringTakesNothing({ id }: WatchedReplica, { node, seen }:
   if (transferTarget !== undefined) {
     violated(
       "M8 no proposals while handing over",
-      `${id} took entry ${node.lastIndex} while it handed over to ${transferTarget}`,
+      `${id} appended entry ${node.lastIndex} during a leadership transfer to ${transferTarget}`,
     );
   }
 }

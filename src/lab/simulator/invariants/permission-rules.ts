@@ -40,8 +40,8 @@ export class Permissions {
         change.isAllowed === isAllowed && change.askedAt <= to && (change.answeredAt ?? to) >= overruledBefore,
     );
     if (mayHold) return;
-    const what = isAllowed ? "carried out, though the permission was revoked" : "refused, though it was permitted";
-    violated("a change of permissions counts everywhere", `a write asked for at ${from} was ${what} before`);
+    const what = isAllowed ? "applied after its permission was revoked" : "denied after its permission was granted";
+    violated("a change of permissions counts everywhere", `a write requested at ${from} ms was ${what}`);
   }
 }
 
@@ -56,7 +56,7 @@ export function requirePermissionsKept(
   const recovered = replica.commitIndex;
   for (let index = appliedBefore; index > recovered; index--) {
     if (log.at(index).command?.type !== "auth") continue;
-    const detail = `${id} had applied the change of users at index ${index}, and recovers only ${recovered}`;
+    const detail = `${id} had applied the auth change at index ${index}, but recovered only up to ${recovered}`;
     violated("a restart brings no permission back", detail);
   }
 }

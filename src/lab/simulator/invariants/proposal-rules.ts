@@ -70,7 +70,7 @@ export class ProposalRules {
       if (index === undefined) continue;
       const { term, command } = this.#log.at(index);
       if (term === message.term && !changesMembership(command))
-        violated("L3 no phantoms", `${from} refuses a ${command?.type} of ${to} that it has appended at ${index}`);
+        violated("L3 no phantoms", `${from} rejected a ${command?.type} from ${to} after appending it at ${index}`);
     }
   }
 
@@ -96,7 +96,7 @@ export class ProposalRules {
     if (index === undefined || !this.#refused.has(name)) return;
     const { command } = this.#log.at(index);
     if (!changesMembership(command))
-      violated("L3 no phantoms", `a ${command?.type} was refused, and is committed at ${index}`);
+      violated("L3 no phantoms", `a ${command?.type} was rejected, but is committed at ${index}`);
   }
 
   /**
@@ -106,7 +106,7 @@ export class ProposalRules {
   #requirePermitted(index: LogIndex): void {
     const { command, result, cluster } = this.#log.at(index - 1);
     if (!changesMembership(command) || result === undefined || !("refused" in result)) return;
-    const where = `the members after a ${command?.type} that was refused at ${index - 1}`;
+    const where = `the members after a ${command?.type} that was rejected at ${index - 1}`;
     requireAnswer(where, this.#log.at(index).cluster.members, cluster.members);
   }
 }

@@ -228,7 +228,7 @@ export class RaftInvariants {
     for (let index = seen.commitIndex + 1; index <= node.commitIndex; index++) {
       const entry = handed.entryAt(index);
       const entryHash = handed.hashAt(index) ?? Number.NaN;
-      if (entry === undefined) violated("R10 commit is durable on a quorum", `${replica.id} committed ${index} unseen`);
+      if (entry === undefined) violated("R10 commit is durable on a quorum", `${replica.id} committed entry ${index} before it appeared in a Ready`);
       if (index <= truth.committed.length) logs.committedIsEqual(truth, replica.id, index, entryHash);
       else this.#firstCommit(entry, { hash: entryHash, committedIn: node.term });
     }

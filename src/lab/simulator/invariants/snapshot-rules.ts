@@ -18,7 +18,7 @@ export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, sn
   const expected = committedMembership(truth, index);
   if (!sameMembership(membership, expected)) {
     const [has, is] = [JSON.stringify(membership), JSON.stringify(expected)];
-    violated("R16 snapshot's membership", `${id} has a snapshot at ${index} with ${has}; committed there is ${is}`);
+    violated("R16 snapshot's membership", `${id} has a snapshot at ${index} with ${has}; the committed membership is ${is}`);
   }
 }
 
@@ -31,7 +31,7 @@ export function standsForWhatIsForgotten(
   if (forgotTo > upTo) {
     violated(
       "R17 compaction follows a snapshot",
-      `${id} forgot its log up to ${forgotTo}; its snapshot ends at ${upTo}`,
+      `${id} discarded its log up to ${forgotTo}; its snapshot ends at ${upTo}`,
     );
   }
 }

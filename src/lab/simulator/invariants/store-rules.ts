@@ -49,7 +49,7 @@ function requireEqual(states: Map<string, string>, own: { id: string; at: string
     throw new RuleBroken(
       "state-hash",
       "equal logs make equal stores",
-      `${own.id} at ${own.at}: ${state}, another: ${other}`,
+      `${own.id} at ${own.at}: ${state}, but another member has ${other}`,
     );
   }
   states.set(own.at, state);
@@ -74,7 +74,7 @@ export function answersAgree(
   for (const operation of operations) answerAgrees(ledger, operation);
   const written = ledger.values();
   const phantom = refused.find((value) => written.has(value));
-  if (phantom !== undefined) violated("L3 no phantoms", `${phantom} was written, though refused`);
+  if (phantom !== undefined) violated("L3 no phantoms", `the rejected write of ${phantom} was applied`);
 }
 
 function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): void {
@@ -92,7 +92,7 @@ function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): voi
   const written = input.kind === "delete" ? undefined : input.value;
   const expected = answer.type === "value" ? answer.value : written;
   if (found !== expected) {
-    const detail = `after ${input.kind} of ${key} at revision ${revision} there is ${found}, not ${expected}`;
+    const detail = `after ${input.kind} of ${key} at revision ${revision} the value is ${found}, not ${expected}`;
     violated("an answer tells what its revision holds", detail);
   }
 }

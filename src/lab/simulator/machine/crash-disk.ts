@@ -122,7 +122,7 @@ export class CrashDisk implements DiskReader {
 
   #file(name: string): File {
     const file = this.#names.get(name);
-    if (file === undefined) throw new StorageError(`there is no ${name}`);
+    if (file === undefined) throw new StorageError(`no such file: ${name}`);
     return file;
   }
 

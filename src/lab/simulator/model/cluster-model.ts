@@ -88,9 +88,9 @@ export class ModelCluster {
       case "member-add":
         return this.#has(command.id) || removed.includes(command.id) ? "adds an id that was used before" : undefined;
       case "member-promote":
-        return this.#isLearner(command.id) ? undefined : "promotes no learner";
+        return this.#isLearner(command.id) ? undefined : "promotes a member that is not a learner";
       case "member-remove":
-        return this.#has(command.id) ? undefined : "removes no member";
+        return this.#has(command.id) ? undefined : "removes an unknown member";
       default:
         return undefined;
     }

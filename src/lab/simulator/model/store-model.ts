@@ -322,7 +322,7 @@ export class ModelStore {
       if (op.type === "put") return { type: op.type, response: this.#put(op.request) };
       if (op.type === "delete-range") return { type: op.type, response: this.#deleteRange(op.request, this.revision) };
       const response = this.range(op.request, { revision: current, compactRevision: this.compactRevision });
-      if ("refused" in response) throw new Error("a range was checked, and refused all the same");
+      if ("refused" in response) throw new Error("the model rejected a range request that passed validation");
       return { type: op.type, response };
     });
     return { revision: 0, succeeded: decisions.get(txn) === true, responses };

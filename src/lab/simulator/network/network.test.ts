@@ -46,14 +46,14 @@ function networkWith(choices: Choices) {
 
 const [N1, N2, C1] = [0, 1, 2];
 
-test("a message about which nothing is decided arrives once, after the usual delay", () => {
+test("the simulated network delivers a message once, after the default delay", () => {
   const { network, run, delivered } = networkOf();
   network.send({ type: "a" }, { from: N1, to: N2 });
   run(100);
   assert.deepEqual(delivered, [{ text: "a", at: DELAY_MS }]);
 });
 
-test("decisions count the messages of one link: the second is lost, the third comes twice", () => {
+test("a replayed decision drops or duplicates the n-th message of one link", () => {
   const { network, run, delivered, dropped } = networkOf([
     { type: "message", link: "n1>n2", n: 2, arrivesAfter: [] },
     { type: "message", link: "n1>n2", n: 3, arrivesAfter: [1, 30] },
@@ -70,14 +70,14 @@ test("decisions count the messages of one link: the second is lost, the third co
   assert.deepEqual(dropped, ["second: loss"]);
 });
 
-test("nothing comes twice between clients and replicas", () => {
+test("the simulated network never duplicates client messages", () => {
   const { network, run, delivered } = networkOf([{ type: "message", link: "c1>n1", n: 1, arrivesAfter: [5, 7] }]);
   network.send({ type: "request" }, { from: C1, to: N1 });
   run(100);
   assert.deepEqual(delivered, [{ text: "request", at: 5 }]);
 });
 
-test("a cut link carries nothing in its direction, what is on its way is lost, and the next cut replaces it", () => {
+test("a one-way partition drops new and in-flight messages until it is healed", () => {
   const { network, run, delivered, dropped } = networkOf();
   network.send({ type: "on its way" }, { from: N1, to: N2 });
   run(5);
@@ -95,7 +95,7 @@ test("a cut link carries nothing in its direction, what is on its way is lost, a
   );
 });
 
-test("a clogged link brings everything when the clog ends", () => {
+test("a clogged link delays messages until the clog ends", () => {
   const { network, run, delivered } = networkOf();
   network.clog("n1>n2", 50);
   network.send({ type: "a" }, { from: N1, to: N2 });
@@ -103,7 +103,7 @@ test("a clogged link brings everything when the clog ends", () => {
   assert.deepEqual(delivered, [{ text: "a", at: 50 }]);
 });
 
-test("what was sent before the healing and comes too late is lost; what is sent later is not", () => {
+test("after the network heals, overdue earlier messages are dropped, but new messages are delivered", () => {
   const { network, run, delivered, dropped } = networkOf([
     { type: "message", link: "n1>n2", n: 1, arrivesAfter: [500] },
     { type: "message", link: "n1>n2", n: 2, arrivesAfter: [500] },
@@ -123,7 +123,7 @@ function networkThatHolds() {
   return networkWith(choices);
 }
 
-test("messages of the held type come as late as may be, or when they are let go", () => {
+test("messages of heldType arrive after heldMaxMs, or earlier when they are released", () => {
   const { network, run, delivered } = networkThatHolds();
   network.send({ type: "TimeoutNow" }, { from: N1, to: N2 });
   network.send({ type: "AppendEntries" }, { from: N1, to: N2 });
@@ -137,10 +137,10 @@ test("messages of the held type come as late as may be, or when they are let go"
     [first?.text, second, third?.text],
     ["AppendEntries", { text: "TimeoutNow", at: 500 }, "TimeoutNow"],
   );
-  assert.ok((third?.at ?? 0) < 700 + 2 * RELEASED_AFTER_MS, `let go at 700, and arrives at ${third?.at}`);
+  assert.ok((third?.at ?? 0) < 700 + 2 * RELEASED_AFTER_MS, `released at 700, but arrived at ${third?.at}`);
 });
 
-test("letting go delays nothing that would arrive sooner by itself", () => {
+test("releaseHeld does not delay a message that is about to arrive", () => {
   const { network, run, delivered } = networkThatHolds();
   network.send({ type: "TimeoutNow" }, { from: N1, to: N2 });
   run(500 - RELEASED_AFTER_MS / 2);

@@ -117,7 +117,7 @@ function settingsOf({ settings, system }: ScenarioText, file: string): RunSettin
       `${file}: settings.nodes: ${misnamed}: with the system "${system}" names are ${letter}1, ${letter}2, ...`,
     );
   if (system === "core" && given.database !== undefined)
-    throw new ScenarioFileError(`${file}: settings.database: is for files with "system": "members"`);
+    throw new ScenarioFileError(`${file}: settings.database: is allowed only with "system": "members"`);
   const voters = given.voters ?? nodes;
   const stranger = voters.find((voter) => !nodes.includes(voter));
   if (stranger !== undefined)
@@ -161,7 +161,7 @@ function requireNames(
   const known = [...settings.nodes, ...clients];
   const stranger = named.find((name) => !known.includes(name));
   if (stranger !== undefined)
-    throw new ScenarioFileError(`${place}: there is no ${stranger}; there are ${known.join(", ")}`);
+    throw new ScenarioFileError(`${place}: unknown name ${stranger}; expected one of ${known.join(", ")}`);
 }
 
 /** Returns a deep copy without the fields whose value is undefined. */

@@ -16,7 +16,7 @@ const ms = z
   .max(DAY_MS, { error: "must be at most a day, in ms" });
 
 const node = z.string({ error: "must be the id of a replica" });
-const link = z.string().regex(/^\w+>\w+$/, { error: 'must be a link, as "n1>n2"' });
+const link = z.string().regex(/^\w+>\w+$/, { error: 'must be a link, such as "n1>n2"' });
 const count = whole(1, Number.MAX_SAFE_INTEGER);
 const death = { downMs: ms, damage: whole(0, 2 ** 32 - 1).optional() };
 
@@ -37,7 +37,7 @@ const change = z.strictObject({
 const lease = whole(1, Number.MAX_SAFE_INTEGER);
 const name = z
   .string()
-  .regex(/^(?!k\d+$)./s, { error: "must be a key, but none of those that clients use (k1, k2, ...)" });
+  .regex(/^(?!k\d+$)./s, { error: "must be a key that the simulated clients do not use (k1, k2, ...)" });
 const memberRequest = z.discriminatedUnion(
   "kind",
   [
@@ -132,7 +132,7 @@ const raft = z.strictObject({
 });
 
 const ids = z
-  .array(z.string().regex(/^[an]\d+$/, { error: 'must be the id of a replica, as "n1", or of a member, as "a1"' }))
+  .array(z.string().regex(/^[an]\d+$/, { error: 'must be a replica ID such as "n1", or a member ID such as "a1"' }))
   .min(1);
 
 const limit = whole(0, Number.MAX_SAFE_INTEGER).optional();

@@ -37,7 +37,7 @@ const STAGES: readonly (readonly [string, (search: Search) => ShrinkSteps<void>]
   ["a shorter run", endSooner],
   ["classes of decisions", removeClasses],
   ["a shorter run", endSooner],
-  ["one delay for most", usualDelay],
+  ["message delays", usualDelay],
   ["a shorter run", endSooner],
   ["single decisions", removeDecisions],
   ["replicas", removeNodes],

@@ -32,27 +32,27 @@ for (const [system, database] of [["core", {}] as const, ["members", { database:
   ).runTo(settings.safetyMs);
   const before = (replica: string, ms: number) => readings.findLast((each) => each.replica === replica && each.at < ms);
 
-  test(`${system}: a run with readings has the events of one without`, () => {
+  test(`${system}: reading gauges does not change the trace`, () => {
     const plain: TraceEvent[] = [];
     runScenario(scenario, (event) => plain.push(event));
     assert.deepEqual(events, plain);
   });
 
-  test(`${system}: the election timer fires when its first reading said`, () => {
+  test(`${system}: the election timer fires at the time that its gauge predicted`, () => {
     const fired = events.find((event) => event.type === "timer");
     assert.ok(fired?.type === "timer");
     const due = before(fired.replica, 1)?.timerDue ?? Number.NaN;
     assert.ok(Math.abs(due - fired.at) < 0.001, `due at ${due}, fired at ${fired.at}`);
   });
 
-  test(`${system}: a candidate counts its own vote first, and a leader has no timer`, () => {
+  test(`${system}: gauges show a candidate's own vote, and no election timer for a leader`, () => {
     const won = events.find((event) => event.type === "state" && event.role === "leader");
     assert.ok(won?.type === "state");
     assert.deepEqual(before(won.replica, won.at)?.votes, [won.replica]);
     assert.equal(before(won.replica, won.at + 1)?.timerDue, undefined);
   });
 
-  test(`${system}: a failed compare is reported, and leaves the stored value`, () => {
+  test(`${system}: gauges report a failed compare-and-set as ineffective, with the value unchanged`, () => {
     const stored = [1100, 1590, 1990].map((ms) => before("a3", ms)?.store?.values);
     assert.deepEqual(stored, [[], [["k1", "fig"]], [["k1", "kiwi"]]]);
     const entries = events.flatMap((event) => (event.type === "state" ? (event.log ?? []) : []));
@@ -63,7 +63,7 @@ for (const [system, database] of [["core", {}] as const, ["members", { database:
     assert.deepEqual(reported, [{ index: failed?.index, term: failed?.term }]);
   });
 
-  test(`${system}: a disk counts as lost only if the simulator took it`, () => {
+  test(`${system}: gauges report a lost disk only if the wipe was actually performed`, () => {
     assert.deepEqual(
       nodes.map((id) => before(id, 2100)?.isDiskLost),
       [true, false, false],
