@@ -1,11 +1,11 @@
-// The distribution of a config's results over many seeds. A single run is one draw from it.
+// Computes the distribution of a course config's results over many seeds.
 import { type Interval, quantile, wilsonInterval } from "../../base/index.ts";
 import { MEASURES, type Measure, type RunSample, type Tier } from "./sample.ts";
 
-/** One measure over all runs of a config. Quantiles by nearest rank: each is the value of a run that was made. */
+/** The distribution of one measure over all runs of a config. Quantiles use the nearest-rank method. */
 export interface MeasureDistribution {
   readonly measure: Measure;
-  /** Runs in which it was measured. */
+  /** The number of runs that have a value for this measure. */
   readonly count: number;
   readonly min: number;
   readonly p10: number;
@@ -31,9 +31,12 @@ export interface ConfigDistribution {
   readonly passes: number;
   /** The 95 % confidence interval of the pass rate. */
   readonly passRate: Interval;
-  /** Passing runs with "full" or better in every graded measure. Some thresholds of "bonus" can't be reached. */
+  /**
+   * The number of passing runs with tier "full" or better in every graded measure. "bonus" is not required, because
+   * some of its thresholds are unreachable.
+   */
   readonly fullScores: number;
-  /** Those that were measured in at least one run. */
+  /** The measures that have a value in at least one run. */
   readonly measures: readonly MeasureDistribution[];
   readonly failed: readonly FailedSample[];
 }

@@ -1,4 +1,4 @@
-// Quantiles from buckets against quantiles of the times themselves.
+// Compares the histogram's quantiles with the exact quantiles of the same durations.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../base/index.ts";

@@ -3,11 +3,11 @@
 import type { AnySystemName, SystemReport } from "../simulator/index.ts";
 import type { RunSample } from "./sample.ts";
 
-/** Clusters of one simulated system, under faults drawn from each seed. */
+/** A job that simulates clusters of one system, with random faults that each seed determines. */
 export interface ClusterJob {
   /** The system. Reports store `core` as "cluster". */
   readonly kind: "cluster" | Exclude<AnySystemName, "core">;
-  /** Fixes the number of replicas that each seed would draw. */
+  /** The number of replicas. By default, each seed chooses it at random. */
   readonly replicas?: number;
   /** Every seed runs twice, and the traces must be equal. */
   readonly twice: boolean;
@@ -18,7 +18,7 @@ export interface NamedConfig {
   readonly name: string;
 }
 
-/** Configs of the course with this project's replica. */
+/** A job that runs the course's test configs against Keelson's own replica. */
 export interface CourseJob<Config extends NamedConfig = NamedConfig> {
   readonly kind: "course";
   readonly configs: readonly { readonly config: Config; readonly path: string }[];
@@ -42,9 +42,9 @@ export interface SeedFailure {
    * "died", "hung".
    */
   readonly oracle: string;
-  /** The rule that was broken, by its short name. */
+  /** The name of the violated rule. */
   readonly rule: string;
-  /** What happened, in words. */
+  /** A human-readable description of the failure. */
   readonly detail: string;
   /** Virtual ms since the run began. */
   readonly at?: number;
@@ -70,7 +70,7 @@ export type WorkerResponse =
   | { readonly type: "ready" }
   | { readonly type: "report"; readonly report: TaskReport; readonly busyMs: number };
 
-/** The report for a task that ended without one. */
+/** Returns a failure report for a task that threw, crashed or hung before it produced a report. */
 export function failedReport(failure: SeedFailure): TaskReport {
   return { failure, virtualMs: 0, safetyMs: 0, events: 0, operations: 0, coverage: {}, traceHash: "" };
 }

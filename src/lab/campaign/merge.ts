@@ -1,4 +1,4 @@
-// The merging of campaign reports: shards, or campaigns over adjacent seeds, into the report of a single run.
+// Merges the reports of shards, or of campaigns over adjacent seed ranges, into one report.
 import { assert } from "../../base/index.ts";
 import { type Provenance, type ReportFile, requireAlike, requireEveryShard, unmergeable } from "../shards/index.ts";
 import { type CampaignReport, originOf, reportOf } from "./report.ts";
@@ -8,7 +8,8 @@ import { addTotals } from "./tally.ts";
 type Reports = readonly ReportFile<CampaignReport>[];
 
 /**
- * The report of the whole campaign. Throws ReportError unless the parts are alike, finished, and hold every seed once.
+ * Returns the report of the whole campaign. Throws ReportError unless the parts have the same code and settings, are
+ * finished, and contain every seed exactly once.
  */
 export function mergeReports(parts: Reports): CampaignReport {
   requireAlike(parts.map(({ file, report }) => ({ file, ...originOf(report) })));
@@ -71,7 +72,7 @@ function disjointUnionOfSeeds(parts: Reports): SeedSet {
   return new SeedSet(ranges);
 }
 
-/** Quantiles can't be added up, so they are computed again from the runs, which only a shard keeps. */
+/** Returns a course report's per-run samples, which only shards store. Merging recomputes the quantiles from them. */
 function requireSamples({ file, report: { job, shard } }: Reports[number]) {
   if (job.kind !== "course") return [];
   if (shard?.samples !== undefined) return shard.samples;

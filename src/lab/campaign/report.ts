@@ -22,18 +22,18 @@ import type { Totals } from "./tally.ts";
 
 export const CAMPAIGN_FORMAT = { format: "keelson-simulation-report", version: 1 } as const;
 
-/** The whole report. `version` grows when a field changes its meaning or goes; new fields alone do not change it. */
+/** The whole report. Increment `version` when a field is removed or changes its meaning, but not for new fields. */
 export interface CampaignReport {
   readonly format: "keelson-simulation-report";
   readonly version: 1;
   /** Whether no seed failed. */
   readonly passed: boolean;
-  /** Whether it ended before all seeds had run, other than because its time was up. */
+  /** Whether the campaign stopped before all seeds had run, for a reason other than its time limit. */
   readonly interrupted: boolean;
-  /** The command line that wrote it: of the latest part, or of the merge. */
+  /** The command line that last wrote this report. */
   readonly command: string;
   readonly provenance: Provenance;
-  /** When the campaign began, in ISO 8601; a resumed one keeps it. */
+  /** The start time in ISO 8601. Resuming does not change it. */
   readonly startedAt: string;
   /** Wall time, summed over all parts of a resumed or merged campaign. */
   readonly wallMs: number;
@@ -42,7 +42,7 @@ export interface CampaignReport {
   /** The seeds that ran, as ranges without gaps. */
   readonly seeds: readonly SeedRange[];
   readonly totals: Totals;
-  /** The key is part of the format. */
+  /** The throughput rates. The field name is part of the file format. */
   readonly figures: CampaignRates;
   /** One per config of a course job. */
   readonly distributions?: readonly ConfigDistribution[];
@@ -50,7 +50,7 @@ export interface CampaignReport {
   readonly shard?: ReportedShard;
 }
 
-/** A shard, the campaign that it is a part of, and what resuming and merging need beyond the totals. */
+/** Identifies a shard and its campaign, and holds the additional data needed for resuming and merging. */
 export interface ReportedShard extends Shard {
   /** The seeds of all shards. */
   readonly seeds: SeedRange;
@@ -68,7 +68,7 @@ export interface ReportedJob {
   readonly twice: boolean;
   /** The paths of a course job's configs. */
   readonly configs?: readonly string[];
-  /** The name of each, and a digest of its settings. Absent in release 0.1. */
+  /** The name of each config, and a digest of its settings. Absent in release 0.1. */
   readonly configContents?: readonly { readonly name: string; readonly digest: string }[];
 }
 
@@ -117,7 +117,7 @@ function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): C
   };
 }
 
-/** A job as reports show it. */
+/** Converts a job to the form that reports store. */
 export function reportedJob(job: Job): ReportedJob {
   const { kind, twice } = job;
   if (kind !== "course") return { kind, twice, ...(job.replicas !== undefined && { replicas: job.replicas }) };
@@ -164,7 +164,7 @@ export function stateOf({ totals, seeds, wallMs, shard }: CampaignReport): Campa
   return { totals, done: new SeedSet(seeds), partlyDone, wallMs, isInterrupted: true, samples };
 }
 
-/** Reads a report; throws ReportError when the file holds none. */
+/** Reads a campaign report. Throws ReportError if the file is not a valid report. */
 export function parseReport(file: string): CampaignReport {
   return asCampaignReport(readReportFile(file)).report;
 }
@@ -175,7 +175,7 @@ export function asCampaignReport(read: ReportFile): ReportFile<CampaignReport> {
   return { file, report: report.provenance.build === undefined ? withAnswered(report) : report };
 }
 
-/** Earlier reports count the answers only in their coverage. */
+/** Fills in `totals.answered` for older reports, which store that number only as a coverage counter. */
 function withAnswered(report: CampaignReport): CampaignReport {
   const answered = report.totals.answered ?? report.totals.coverage["operations answered"];
   return answered === undefined ? report : { ...report, totals: { ...report.totals, answered } };

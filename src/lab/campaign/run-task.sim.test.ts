@@ -1,4 +1,4 @@
-// Two executions of one seed, equal and not.
+// Tests the determinism check, which compares two executions of one seed, and the job's replica count.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SYSTEMS } from "../systems/index.ts";

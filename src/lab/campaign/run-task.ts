@@ -1,4 +1,4 @@
-// The execution of one task: a seed of a simulated system.
+// Executes one task, which is one seed of a simulated system.
 import type { RunRule } from "../rules/index.ts";
 import type { AnySystemName, SystemOptions, SystemReport } from "../simulator/index.ts";
 import { type ClusterJob, type RunTask, systemOfKind, type TaskReport } from "./job.ts";

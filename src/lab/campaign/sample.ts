@@ -16,7 +16,7 @@ export interface RunSample {
   readonly passed: boolean;
   /** Why it failed, in one line. */
   readonly reason?: string;
-  /** Absent: nothing was measured, for example no latency because nothing was answered. */
+  /** A measure is absent if it has no value. For example, there is no latency if no request got a response. */
   readonly values: { readonly [measure in Measure]?: number };
   /** Only measures that the config has thresholds for. */
   readonly tiers: { readonly [measure in Measure]?: Tier };

@@ -1,4 +1,4 @@
-// Ranges of seeds against sets of numbers.
+// Compares SeedSet with a plain Set of numbers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../base/index.ts";

@@ -10,20 +10,20 @@ export interface SeedRange {
 /** The largest seed. Seeds are counted with doubles and written as decimals, and must stay exact in both. */
 export const SEED_MAX = 999_999_999_999;
 
-/** A range as it is written. */
+/** Formats a range as "1..500", or as "7" if it has one seed. */
 export function formatSeedRange({ from, to }: SeedRange): string {
   return from === to ? `${from}` : `${from}..${to}`;
 }
 
-/** A shard's part of the seeds. If it has none, the range ends just before it begins. */
+/** Returns a shard's part of the seed range. An empty part has `to` equal to `from - 1`. */
 export function seedsOfShard({ from, to }: SeedRange, shard: Shard): SeedRange {
   const { start, end } = shareOf(shard, to - from + 1);
   return { from: from + start, to: from + end - 1 };
 }
 
-/** A growing set of seeds, kept as ranges: a million seeds in any order of completion cost a few numbers. */
+/** A set of seeds, stored as ranges so that millions of mostly consecutive seeds take little memory. */
 export class SeedSet {
-  /** Ascending, apart by at least one seed. */
+  /** Sorted in ascending order, with a gap of at least one seed between ranges. */
   readonly #ranges: SeedRange[] = [];
 
   constructor(ranges: Iterable<SeedRange> = []) {
@@ -52,7 +52,7 @@ export class SeedSet {
     if (!this.has(seed)) this.#insert({ from: seed, to: seed });
   }
 
-  /** As "1..500, 502". */
+  /** Formats the set as "1..500, 502". */
   toString(): string {
     return this.#ranges.map(formatSeedRange).join(", ");
   }

@@ -18,10 +18,10 @@ export function serve<Config extends NamedConfig>(prepare: (job: Job<Config>) =>
   let run: RunTask = () => {
     throw new Error("a task came before its job");
   };
-  // A task arrives while the one before still runs.
+  // The next task arrives while the previous task is still running, so tasks are chained.
   let previous = Promise.resolve();
   process.on("message", (message: unknown) => {
-    const request = message as WorkerRequest<Config>; // the other end is our own
+    const request = message as WorkerRequest<Config>; // sent by our own parent process
     if (request.type === "job") {
       run = prepare(request.job);
       answer({ type: "ready" });
@@ -33,8 +33,8 @@ export function serve<Config extends NamedConfig>(prepare: (job: Job<Config>) =>
       });
     }
   });
-  // A terminal or a scheduler signals all processes of a job. A worker that died of it would fail its seed, so the
-  // parent ends the workers.
+  // A terminal or a job scheduler signals the whole process group. If the signal killed a worker, its seed would be
+  // reported as failed, so workers ignore signals and the parent stops them.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => {});
   process.on("disconnect", () => process.exit());
 }

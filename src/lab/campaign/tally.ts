@@ -1,8 +1,8 @@
 // The running totals of a campaign. Apart from failures and samples, their size doesn't grow with the number of seeds.
 //
-// Runs finish in any order, and shards group them in any way. So one function adds up both, and it is associative and
-// commutative: counts are integers, the digest is a sum, and the failures that are kept are those of the lowest seeds.
-// Only `busyMs` is inexact.
+// Runs finish in any order, and can be split into shards in any way. `addTotals`, which combines both runs and shards,
+// is therefore associative and commutative: counts are integers, the digest is a sum, and only the failures of the
+// lowest seeds are kept. Only `busyMs` is subject to rounding.
 import { createHash } from "node:crypto";
 import { ownValue } from "../../base/index.ts";
 import { addHistograms, addTime, type Histogram } from "./histogram.ts";
@@ -16,16 +16,18 @@ export interface FailedSeed extends SeedFailure {
   readonly config?: string;
 }
 
-/** The sums so far. Plain JSON; a resumed campaign begins with an earlier one's. */
+/** The totals so far, as plain JSON. A resumed campaign starts from the totals in its report. */
 export interface Totals {
   readonly runs: number;
   readonly failing: number;
   /** The failures of the lowest seeds, at most 1,000, by seed and config. */
   readonly failures: readonly FailedSeed[];
-  /** How often each situation was reached, including zeros. */
+  /** The coverage counters, including those that are zero. */
   readonly coverage: Readonly<Record<string, number>>;
   readonly virtualMs: number;
-  /** The minimum time under faults, operations and answers of any passing run; absent before the first. */
+  /**
+   * The minimum fault injection time, operation count and response count of any passing run. Absent until a run passes.
+   */
   readonly leastSafetyMs?: number;
   readonly leastOperations?: number;
   readonly leastAnswered?: number;
@@ -35,7 +37,7 @@ export interface Totals {
   readonly answered?: number;
   /** Wall time that workers spent on runs, summed over all of them. */
   readonly busyMs: number;
-  /** After healing, the times to the first committed write, and until all agreed; virtual ms. */
+  /** The virtual ms from the end of the faults to the first committed write, and to convergence of all replicas. */
   readonly firstWrite: Histogram;
   readonly converged: Histogram;
   /**
@@ -76,7 +78,7 @@ export class Tally {
     return this.#totals;
   }
 
-  /** Adds one run; `config` is the path of its config, if it had one. Returns the failure, if it is one. */
+  /** Adds one run, and returns its failure, if any. `config` is the config's path in a course job. */
   add(
     { seed }: Task,
     { report, busyMs, config }: { readonly report: TaskReport; readonly busyMs: number; readonly config?: string },

@@ -170,7 +170,7 @@ interface WorkerListener {
 }
 
 class Worker {
-  /** Sent and not yet answered; the current one first. */
+  /** The assigned tasks that have no report yet, starting with the running task. */
   readonly tasks: Task[] = [];
   isReady = false;
   isHung = false;
@@ -185,7 +185,7 @@ class Worker {
     this.#child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.stderr = (this.stderr + text).slice(-STDERR_KEPT);
     });
-    this.#child.on("message", (message: unknown) => onResponse(message as WorkerResponse)); // the other end is our own
+    this.#child.on("message", (message: unknown) => onResponse(message as WorkerResponse)); // sent by our own worker
     this.#child.on("error", (error) => {
       if (this.#child.pid === undefined) onExit(error.message);
     });
@@ -202,7 +202,7 @@ class Worker {
     this.send({ type: "task", task });
   }
 
-  /** A send fails only if the worker has died, which its exit reports. */
+  /** Ignores send errors: they occur only if the worker has died, which the exit handler reports. */
   send(request: WorkerRequest): void {
     this.#child.send(request, () => {});
   }

@@ -1,5 +1,5 @@
-// The rules by which reports are parts of one campaign. Each throws a ReportError that names the files and the
-// difference.
+// Checks that reports belong to the same campaign, for resuming and merging. Each check throws a ReportError that names
+// the files and the difference.
 import { printable } from "../../base/index.ts";
 import { describeCode, type Provenance } from "./provenance.ts";
 import { ReportError } from "./report-file.ts";
@@ -8,7 +8,7 @@ import { formatShard, type Shard } from "./shard.ts";
 /** Everything that determines a report's results. */
 export interface Origin {
   readonly provenance: Provenance;
-  /** By the names that the user knows, such as "--seeds". */
+  /** Keyed by user-facing names, such as "--seeds". */
   readonly settings: Readonly<Record<string, string>>;
   readonly shard: Shard | undefined;
 }
@@ -18,15 +18,15 @@ interface ReportOrigin extends Origin {
   readonly file: string;
 }
 
-/** More missing shards than this are only counted. */
+/** The maximum number of missing shards that an error message lists. */
 const MISSING_SHOWN = 8;
 
-/** The error for reports that don't make one campaign. */
+/** Creates the error for reports that cannot be merged. */
 export function unmergeable(problem: string): ReportError {
   return new ReportError(`cannot merge: ${printable(problem)}`);
 }
 
-/** Requires that a command may continue an earlier report: the same code, settings and shard. */
+/** Checks that an earlier report can be resumed: it must have the same code, settings and shard. */
 export function requireResumable(earlier: ReportOrigin, wanted: Origin): void {
   const refusal = (problem: string) =>
     new ReportError(`--resume: ${earlier.file} is of ${printable(problem)}; give another --report`);
@@ -62,7 +62,7 @@ export function requireAlike([first, ...others]: readonly ReportOrigin[]): void 
   }
 }
 
-/** Requires each shard exactly once, and finished. The parts are alike. */
+/** Checks that every shard is present exactly once, and finished. The parts must have passed `requireAlike`. */
 export function requireEveryShard(
   parts: readonly { readonly file: string; readonly shard: Shard; readonly runs: number; readonly runsDue: number }[],
 ): void {

@@ -1,4 +1,4 @@
-// The build in a provenance follows the code that runs, and nothing else.
+// Tests that the build digest in a report depends only on the code that runs.
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";

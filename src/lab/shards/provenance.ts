@@ -9,7 +9,7 @@ import { digestOf } from "./digest.ts";
 /** Where a result comes from. */
 export interface Provenance {
   readonly version: string;
-  /** Absent in an installed package. A "+" at its end: the sources had changes that were not committed. */
+  /** Absent in an installed package. A trailing "+" means that the sources had uncommitted changes. */
   readonly commit?: string;
   /**
    * A digest of the code. It distinguishes builds that have one version and no commit, or uncommitted changes. Absent
@@ -21,7 +21,7 @@ export interface Provenance {
   readonly cores: number;
 }
 
-/** A provenance in a report. */
+/** The schema of a report's provenance. */
 export const PROVENANCE = z.object({
   version: z.string(),
   commit: z.string().optional(),
@@ -31,7 +31,7 @@ export const PROVENANCE = z.object({
   cores: z.int(),
 });
 
-/** The provenance of what this process computes. */
+/** Returns the provenance of the running process. */
 export function provenanceOf({ root, version }: { readonly root: string; readonly version: string }): Provenance {
   const commit = commitOfSources(root);
   return {
@@ -44,7 +44,7 @@ export function provenanceOf({ root, version }: { readonly root: string; readonl
   };
 }
 
-/** The code of a result in words, without its machine. Results can be added up only if these are equal. */
+/** Describes the Keelson build and Node version. Reports can be merged only if their descriptions are equal. */
 export function describeCode({ version, commit, build, node }: Provenance): string {
   const ids = [
     ...(commit === undefined ? [] : [`commit ${commit}`]),
@@ -53,7 +53,7 @@ export function describeCode({ version, commit, build, node }: Provenance): stri
   return `keelson ${version}${ids.length === 0 ? "" : ` (${ids.join(", ")})`} on Node ${node}`;
 }
 
-/** A clone runs its sources, or a bundle of exactly these. A package or an image has only the bundle. */
+/** Hashes the sources in a git clone, or the bundle in a package or container image, which has no sources. */
 function buildOf(root: string): string {
   const pattern = existsSync(path.join(root, "src")) ? "src/**/*.ts" : "dist/programs/*.mjs";
   const files = globSync(pattern, { cwd: root }).filter((file) => !file.endsWith(".test.ts"));

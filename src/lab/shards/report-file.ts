@@ -57,6 +57,6 @@ export function checkedReport<Report extends { readonly format: string; readonly
   const [issue] = fields.safeParse(report).error?.issues ?? [];
   if (issue !== undefined)
     throw new ReportError(`${file} is damaged: ${printable(issue.path.join("."))}: ${issue.message}`);
-  // Not the schema's output, which would reorder the fields and drop those that it doesn't know.
+  // Return the input, because the schema's output would reorder the fields and drop unknown fields.
   return { file, report: report as Report };
 }

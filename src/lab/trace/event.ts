@@ -138,7 +138,7 @@ export interface ViolationEvent {
   readonly at: number;
   /** The rule's short name: "linearizable", "one answer per MID", ... */
   readonly rule: string;
-  /** What happened, in words. */
+  /** A human-readable description of the violation. */
   readonly detail: string;
   readonly replica?: TraceNodeId;
   /** The name of the checker that detected the violation, such as "linearizability" or "state-hash". */

@@ -91,7 +91,7 @@ const REPLICA_VIEW = recordOf(
   "a replica's state",
 );
 
-/** A line that is no event. */
+/** The types of lines that are not events. */
 type OtherLineType = "keyframe" | "index";
 
 type FieldTypes = Readonly<Record<string, FieldType & { readonly isOptional?: boolean }>>;

@@ -1,4 +1,4 @@
-// The detection of heartbeats, which viewers fold.
+// Detects heartbeat messages, so that trace viewers can collapse them.
 import type { SendEvent } from "./message-events.ts";
 
 const HEARTBEAT = /^heart[-_]?beat/i;

@@ -52,7 +52,7 @@ export interface PartitionView {
 /** The visible state of a run at one moment. */
 export interface RunView {
   readonly replicas: { readonly [replica: TraceNodeId]: TracedReplica };
-  /** Absent: all links work. */
+  /** Absent if there is no partition. */
   readonly partition?: PartitionView;
   readonly underway: readonly MessageView[];
   readonly operations: readonly OperationView[];
@@ -62,7 +62,7 @@ export interface RunView {
 export interface Keyframe extends RunView {
   readonly type: "keyframe";
   readonly at: number;
-  /** How many events precede it, the `run` event included. Keyframes and the index are no events. */
+  /** How many events precede it, the `run` event included. Keyframes and the index do not count. */
   readonly events: number;
 }
 

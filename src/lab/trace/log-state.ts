@@ -2,15 +2,13 @@
 import type { LogView } from "./keyframe.ts";
 import type { LogChange, TraceEntry } from "./replica-events.ts";
 
-/**
- * Follows the changes of one log. A trace that begins in the middle of a run has a log that begins in its middle, too.
- */
+/** Tracks the changes of one log. If a trace starts in the middle of a run, the log's earlier entries are unknown. */
 export class LogState {
   #snapshotIndex = 0;
   #snapshotTerm = 0;
   #entries: TraceEntry[] = [];
 
-  /** The log that a keyframe holds; an empty one without it. */
+  /** Starts from a keyframe's log, or from an empty log. */
   constructor(view?: LogView) {
     if (view === undefined) return;
     this.#snapshotIndex = view.snapshotIndex;

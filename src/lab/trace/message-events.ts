@@ -1,10 +1,11 @@
-// Events of the network and of the clients: messages and their fates, partitions, operations.
+// The trace events for messages, network partitions and client operations.
 import type { JsonValue, TraceNodeId } from "./values.ts";
 
 /**
- * A message on its way from one sender to one receiver; a broadcast is one send for each receiver.
- * Every send that was decided upon is followed by one `deliver` or `drop` with the same `id`; a duplicated one by
- * several.
+ * A message from one sender to one receiver. A broadcast has one event per receiver.
+ *
+ * Unless the message is still in flight when the trace ends, one `deliver` or `drop` event with the same `id` follows,
+ * or several if the message is duplicated.
  */
 export interface SendEvent {
   readonly type: "send";
@@ -19,7 +20,7 @@ export interface SendEvent {
   readonly bytes?: number;
   /** The Raft term that it carries. */
   readonly term?: number;
-  /** Marks a heartbeat. Viewers fold heartbeats and their responses. */
+  /** Marks a heartbeat. Viewers collapse heartbeats and their responses. */
   readonly heartbeat?: boolean;
   /** A summary of its content: "after 4/2: entries 5..7, commit 4". */
   readonly summary?: string;
@@ -58,16 +59,16 @@ export interface DropEvent {
   readonly detail?: string;
 }
 
-/** A client begins an operation; its attempts and redirects are sends. */
+/** A client starts an operation. Its attempts and redirects appear as `send` events. */
 export interface ClientInvokeEvent {
   readonly type: "client-invoke";
   readonly at: number;
-  /** Unique within the run; the `client-return` of the operation has the same. */
+  /** Unique within the run. The operation's `client-return` event has the same number. */
   readonly operation: number;
   readonly client: TraceNodeId;
   /** "get", "put", "append", "cas", ... */
   readonly name: string;
-  /** Empty for an operation on no key, for example a change of the membership. */
+  /** Empty if the operation has no key, for example a membership change. */
   readonly key: string;
   /** The argument, where there is one. */
   readonly value?: JsonValue;
@@ -85,9 +86,9 @@ export interface ClientReturnEvent {
   readonly outcome: ClientOutcome;
   /** The value that was read, if any. */
   readonly value?: JsonValue;
-  /** The replica that answered. */
+  /** The replica that responded. */
   readonly replica?: TraceNodeId;
-  /** What was wrong about the answer, or why there was none. */
+  /** What was wrong with the response, or why there was none. */
   readonly detail?: string;
 }
 

@@ -8,23 +8,23 @@ export type TraceRole = "leader" | "follower" | "candidate" | "pre-candidate" | 
 export interface TraceEntry {
   readonly index: number;
   readonly term: number;
-  /** "command" if absent; else "noop", "membership" or a name of the producer's own. */
+  /** "command" (the default), "noop", "membership", or a custom name. */
   readonly kind?: string;
   /** The command in a few words: "put x=1". */
   readonly text?: string;
-  /** The key it is about. */
+  /** The key that the command affects. */
   readonly key?: string;
-  /** The client's operation that it comes from. */
+  /** The client operation that proposed the entry. */
   readonly operation?: number;
 }
 
 /**
- * A change of a replica's log.
- * append: these entries follow upon the last one (the first may also overwrite: what it meets, and all after that, goes
- * first). truncate: the entry `from` and all after it are gone, and so is a snapshot that reaches so far (a crash took
- * it before it was durable). compact: the entries up to and including `to` are replaced by a snapshot that ends there;
- * `term` is that of entry `to`. A snapshot that reaches beyond the last entry (one that was received) leaves an empty
- * log behind it.
+ * A change to a replica's log:
+ * - "append" adds entries. If the first index already exists, that entry and all later entries are replaced.
+ * - "truncate" removes the entry `from` and all later entries. It also removes a snapshot that covers `from`, as when a
+ *   crash loses a snapshot that was not yet durable.
+ * - "compact" replaces the entries up to and including `to` with a snapshot. `term` is the term of entry `to`. If `to`
+ *   is beyond the last entry, as for a snapshot from the leader, the log becomes empty.
  */
 export type LogChange =
   | { readonly kind: "append"; readonly entries: readonly TraceEntry[] }
@@ -34,7 +34,7 @@ export type LogChange =
 /** A configuration of the cluster. */
 export interface TraceMembership {
   readonly voters: readonly TraceNodeId[];
-  /** In a joint configuration: the voters before. */
+  /** The old voters of a joint configuration. */
   readonly outgoing?: readonly TraceNodeId[];
   readonly learners?: readonly TraceNodeId[];
 }
@@ -45,7 +45,7 @@ export interface TraceProgress {
   readonly next: number;
 }
 
-/** The state that a replica reports. Absent: unchanged, or never known. Null: none, or no longer meaningful. */
+/** The state that a replica reports. An absent field is unchanged or unknown, and null clears a field. */
 export interface StateFields {
   readonly role?: TraceRole;
   readonly leader?: TraceNodeId | null;
@@ -77,14 +77,14 @@ export interface TimerEvent {
   readonly type: "timer";
   readonly at: number;
   readonly replica: TraceNodeId;
-  /** "election", "heartbeat", "lease", ... A replica has one timer of a name; setting it again replaces it. */
+  /** The timer's name, such as "election" or "heartbeat". Setting a timer replaces the one with the same name. */
   readonly timer: string;
   readonly action: "set" | "fire" | "cancel";
   /** For "set": the deadline, in ms since the run began. */
   readonly due?: number;
 }
 
-/** The contents of a disk. Absent: unchanged, or never reported. */
+/** The contents of a disk. An absent field is unchanged or unknown. */
 export interface DiskFields {
   readonly term?: number;
   readonly votedFor?: TraceNodeId | null;
@@ -92,7 +92,7 @@ export interface DiskFields {
   readonly snapshotIndex?: number;
 }
 
-/** A disk write that the replica's promises depend on. The fields give the disk's contents after it. */
+/** A write of Raft's persistent state. The fields give the disk's contents after the write. */
 export interface PersistEvent extends DiskFields {
   readonly type: "persist";
   readonly at: number;
@@ -113,11 +113,11 @@ export interface KillEvent {
   readonly replica: TraceNodeId;
   /** "SIGTERM", "SIGKILL", or absent in virtual time. */
   readonly signal?: string;
-  /** The moment, where it matters: "between persist and send". */
+  /** The point at which the replica was killed, such as "between persist and send". */
   readonly detail?: string;
 }
 
-/** A replica exited by itself. */
+/** A replica exited without being killed by the run. */
 export interface CrashEvent {
   readonly type: "crash";
   readonly at: number;
@@ -134,7 +134,7 @@ export interface RestartEvent {
   readonly type: "restart";
   readonly at: number;
   readonly replica: TraceNodeId;
-  /** Its disk is empty: everything is forgotten. */
+  /** True if the replica restarts with an empty disk, and so loses all its state. */
   readonly wiped?: boolean;
 }
 

@@ -196,7 +196,7 @@ test("keyframes take at most a bounded part of a trace, however large the state"
   assert.ok(ofKeyframes < characters / 3, `${ofKeyframes} of ${characters}`);
 });
 
-/** A run in which everything may happen. */
+/** Generates a random trace with many kinds of events. */
 function randomEvents(seed: string, count: number): TraceEvent[] {
   const prng = new Prng(seed);
   const events: TraceEvent[] = [RUN];

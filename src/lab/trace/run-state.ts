@@ -30,7 +30,7 @@ export class RunState {
     return this.#replicas.get(replica)?.term;
   }
 
-  /** In the order in which they were named. */
+  /** The replica IDs, in order of first appearance. */
   get replicas(): readonly TraceNodeId[] {
     return [...this.#replicas.keys()];
   }
@@ -45,7 +45,7 @@ export class RunState {
     return this.#operations.get(operation);
   }
 
-  /** Takes the next event. */
+  /** Updates the state with the next event. */
   apply(event: TraceEvent): void {
     switch (event.type) {
       case "run":

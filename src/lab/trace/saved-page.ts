@@ -15,7 +15,7 @@ export interface SavedPage {
 /** The element that holds the content. The viewer reads it instead of a file. */
 export const SAVED_CONTENT_ID = "content";
 
-/** Its policy forbids every request, so that nothing in a trace can cause one. */
+/** The content security policy forbids all requests, so that a trace's content cannot trigger any. */
 const POLICY =
   "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; font-src data:; img-src data:";
 

@@ -1,4 +1,4 @@
-// The trace's lines: written, read back, refused.
+// Tests the encoding, parsing and validation of trace lines.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -17,7 +17,7 @@ const RUN: RunEvent = {
   config: { requests: 400, events: [{ type: "kill_leader", time: 10 }] },
 };
 
-/** One event of every kind. The record makes the compiler ask for a new kind's example. */
+/** One example of each event type. The mapped type makes a missing example a compile error. */
 const EXAMPLES: { readonly [Type in TraceEvent["type"]]: Extract<TraceEvent, { type: Type }> } = {
   run: RUN,
   send: { type: "send", at: 1, id: 1, from: "0015", to: "0000", message: "put", bytes: 99, body: { key: "k" } },
@@ -60,7 +60,7 @@ const EXAMPLES: { readonly [Type in TraceEvent["type"]]: Extract<TraceEvent, { t
   violation: { type: "violation", at: 14, rule: "linearizable", detail: "a stale read" },
 };
 
-/** The fields that the examples have and need not have, in whatever kind of event. */
+/** The optional fields that occur in the examples. */
 const OPTIONAL = new Set([
   ...["config", "producer", "body", "bytes", "value", "signal", "oneWay", "due", "why", "extra", "log", "progress"],
   ...["leader", "term", "role", "votedFor", "lastIndex", "membership", "rate", "jumpMs"],

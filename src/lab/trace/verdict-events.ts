@@ -1,21 +1,21 @@
-// Events after the end of a run: the probes that read wrong keys again, and the verdict.
+// The events that follow a run: probes, which reread the keys that returned wrong values, and the verdict.
 import type { TraceNodeId } from "./values.ts";
 
 /**
- * A second read of a key that a get returned wrongly, made after the run on a healed network. It is no operation of the
- * run: it has no `client-invoke`, and its messages are not in the trace.
+ * A second read of a key for which a get returned a wrong value, made after the run on a healed network. It is not one
+ * of the run's operations: it has no `client-invoke`, and its messages are not in the trace.
  */
 export interface ProbeEvent {
   readonly type: "probe";
-  /** When the answer came, or the time for probes ran out. */
+  /** When the response arrived, or the probe timed out. */
   readonly at: number;
   readonly key: string;
   readonly outcome: "ok" | "unanswered";
   /** The value that came back. */
   readonly value?: string;
-  /** The replica that answered. */
+  /** The replica that responded. */
   readonly replica?: TraceNodeId;
-  /** The leader that the answer named. */
+  /** The leader that the response named. */
   readonly leader?: TraceNodeId;
   /** The value of the key's last acknowledged put at the end of the run. */
   readonly acknowledged?: string;
@@ -25,7 +25,7 @@ export interface ProbeEvent {
 export interface FailedCheck {
   /** Short and fixed: "incorrect answers", "linearizable", ... */
   readonly name: string;
-  /** What was counted, against which limit; further lines name the first offenders. */
+  /** The measured count and its limit. Further lines list the first violations. */
   readonly detail: string;
 }
 

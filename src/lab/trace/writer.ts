@@ -21,8 +21,8 @@ export function encodeTraceEvent(event: TraceEvent): string {
 }
 
 /**
- * Writes a run's events in the order in which they are given. The first must be the `run` event; times must not
- * decrease, and an event that comes late (clocks of two sources) is written with the time of the one before it.
+ * Writes a run's events in the given order. The first must be the `run` event. Timestamps never decrease: an event with
+ * an earlier time, for example from a second clock, is written with the previous event's time.
  */
 export class TraceWriter {
   readonly #sink: TraceSink;
