@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { Prng } from "../../base/index.ts";
 import { addTime, type Histogram, timeAtShare } from "./histogram.ts";
 
-test("nothing has no quantiles", () => assert.equal(timeAtShare({}, 0.5), undefined));
+test("an empty histogram has no quantiles", () => assert.equal(timeAtShare({}, 0.5), undefined));
 
-test("a quantile is the time at its rank, rounded up to a bucket", () => {
+test("a histogram quantile is the exact quantile rounded up to a bucket boundary", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";
   const prng = new Prng(seed);
   const times = Array.from({ length: 1_000 }, () => Math.floor(prng.float() * 20_000));

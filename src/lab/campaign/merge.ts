@@ -20,7 +20,7 @@ export function mergeReports(parts: Reports): CampaignReport {
   const [before, after] = whole.seeds;
   if (before === undefined || after === undefined) return whole;
   const missing = formatSeedRange({ from: before.to + 1, to: after.from - 1 });
-  throw unmergeable(`gap: seeds ${missing} are missing; give their report, too`);
+  throw unmergeable(`gap: seeds ${missing} are missing; include their report`);
 }
 
 /**
@@ -67,7 +67,7 @@ function disjointUnionOfSeeds(parts: Reports): SeedSet {
     const before = ranges[at - 1];
     if (before === undefined || before.to < from) continue;
     const shared = formatSeedRange({ from, to: Math.min(to, before.to) });
-    throw unmergeable(`overlap: ${before.file} and ${file} both have seeds ${shared}; give each seed once`);
+    throw unmergeable(`overlap: ${before.file} and ${file} both have seeds ${shared}; include each seed once`);
   }
   return new SeedSet(ranges);
 }
@@ -76,7 +76,7 @@ function disjointUnionOfSeeds(parts: Reports): SeedSet {
 function requireSamples({ file, report: { job, shard } }: Reports[number]) {
   if (job.kind !== "course") return [];
   if (shard?.samples !== undefined) return shard.samples;
-  throw unmergeable(`${file} has the quantiles of its configs, but not their runs; run the campaign with --shard`);
+  throw unmergeable(`${file} lacks the per-run results that merging needs; run the seeds again with --shard`);
 }
 
 function addMachines(one: Provenance, other: Provenance): Provenance {

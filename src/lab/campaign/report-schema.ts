@@ -6,7 +6,7 @@ const count = z.int().min(0);
 const amount = z.number().min(0);
 const seed = z.string().regex(/^\d+$/);
 const histogram = z.record(z.string().regex(/^\d+$/), count);
-const range = z.object({ from: count, to: count }).refine(({ from, to }) => from <= to, "it ends before it begins");
+const range = z.object({ from: count, to: count }).refine(({ from, to }) => from <= to, "the range is reversed");
 
 const failure = z.object({
   seed,

@@ -154,7 +154,7 @@ export function readEarlier(
   const report = parseReport(file);
   requireResumable({ file, ...originOf(report) }, originOf(wanted));
   if (report.job.kind === "course" && report.shard === undefined)
-    throw new ReportError("--resume: only a shard keeps the runs of its configs; start again with --shard 1/1");
+    throw new ReportError("--resume: only a shard's report stores per-run results; start again with --shard 1/1");
   return report;
 }
 

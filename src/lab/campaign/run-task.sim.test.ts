@@ -8,11 +8,11 @@ import { compareExecutions, prepareJob } from "./run-task.ts";
 const { failure: _, ...nothing } = failedReport({ oracle: "", rule: "", detail: "" });
 const FIRST: TaskReport = { ...nothing, traceHash: "aa" };
 
-test("equal traces pass, and the report is the first one", () => {
+test("compareExecutions returns the first report if the trace hashes are equal", () => {
   assert.equal(compareExecutions(FIRST, { ...FIRST }), FIRST);
 });
 
-test("another trace is a failure that names both hashes", () => {
+test("compareExecutions reports a determinism failure with both hashes if they differ", () => {
   const { failure } = compareExecutions(FIRST, { ...FIRST, traceHash: "bb" });
   assert.deepEqual(failure, {
     oracle: "determinism",
@@ -21,12 +21,12 @@ test("another trace is a failure that names both hashes", () => {
   });
 });
 
-test("a second execution that fails is a failure, whatever its hash", () => {
+test("compareExecutions reports a determinism failure if only the second execution fails", () => {
   const second = { ...FIRST, failure: { oracle: "ghost", rule: "R1", detail: "two leaders" } };
   assert.equal(compareExecutions(FIRST, second).failure?.oracle, "determinism");
 });
 
-test("a cluster has as many voters as are asked for, and the seed's other settings", async () => {
+test("a job's replicas option overrides the seed's cluster size", async () => {
   const run = (replicas: number) =>
     prepareJob({ kind: "cluster", twice: true, replicas }, SYSTEMS)({ seed: "1", config: 0 });
   const [three, seven] = [await run(3), await run(7)];

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Prng } from "../../base/index.ts";
 import { SeedSet } from "./seed-ranges.ts";
 
-test("a set of seeds holds what was added, in any order, as whole ranges", () => {
+test("SeedSet merges seeds that are added in any order into maximal ranges", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";
   const prng = new Prng(seed);
   for (let round = 0; round < 200; round++) {

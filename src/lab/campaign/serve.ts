@@ -16,7 +16,7 @@ import {
 /** Serves tasks over the channel of a forked process; `prepare` makes a job ready to run its tasks. */
 export function serve<Config extends NamedConfig>(prepare: (job: Job<Config>) => RunTask): void {
   let run: RunTask = () => {
-    throw new Error("a task came before its job");
+    throw new Error("the worker received a task before the job's settings");
   };
   // The next task arrives while the previous task is still running, so tasks are chained.
   let previous = Promise.resolve();

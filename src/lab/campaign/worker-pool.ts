@@ -143,12 +143,12 @@ export class WorkerPool {
       ? {
           oracle: "hung",
           rule: "a run ends" satisfies RunRule,
-          detail: `no end after ${taskLimitMs / 1000} s; the worker was ended`,
+          detail: `the run timed out after ${taskLimitMs / 1000} s; the worker was killed`,
         }
       : {
           oracle: "died",
           rule: "a run ends" satisfies RunRule,
-          detail: `the worker ended: ${exitReason}${last === "" ? "" : `\n${last}`}`,
+          detail: `the worker exited: ${exitReason}${last === "" ? "" : `\n${last}`}`,
         };
     onReport(task, failedReport(failure), worker.silentMs);
   }

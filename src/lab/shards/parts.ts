@@ -29,7 +29,7 @@ export function unmergeable(problem: string): ReportError {
 /** Checks that an earlier report can be resumed: it must have the same code, settings and shard. */
 export function requireResumable(earlier: ReportOrigin, wanted: Origin): void {
   const refusal = (problem: string) =>
-    new ReportError(`--resume: ${earlier.file} is of ${printable(problem)}; give another --report`);
+    new ReportError(`--resume: ${earlier.file} is from ${printable(problem)}; use a different --report file`);
   const settingsOf = ({ shard, settings }: Origin) => ({
     ...(shard && { "--shard": formatShard(shard) }),
     ...settings,
@@ -51,13 +51,13 @@ export function requireAlike([first, ...others]: readonly ReportOrigin[]): void 
   for (const part of others) {
     const [one, other] = [describeCode(first.provenance), describeCode(part.provenance)];
     if (one !== other) {
-      const which = `${first.file} is of ${one}, but ${part.file} is of ${other}`;
+      const which = `${first.file} is from ${one}, but ${part.file} is from ${other}`;
       throw unmergeable(`mixed versions: ${which}; run all shards with one build`);
     }
     const setting = differenceOf(settingsOf(first), settingsOf(part));
     if (setting !== undefined) {
       const which = `${setting.name} is ${setting.one} in ${first.file}, but ${setting.other} in ${part.file}`;
-      throw unmergeable(`mixed settings: ${which}; give only the shards of one campaign`);
+      throw unmergeable(`mixed settings: ${which}; run all shards with the same settings`);
     }
   }
 }
@@ -70,7 +70,7 @@ export function requireEveryShard(
   for (const { file, shard } of parts) {
     const twin = files.get(shard.index);
     if (twin !== undefined)
-      throw unmergeable(`overlap: ${twin} and ${file} are both shard ${formatShard(shard)}; give each shard once`);
+      throw unmergeable(`overlap: ${twin} and ${file} are both shard ${formatShard(shard)}; include each shard once`);
     files.set(shard.index, file);
   }
   const count = parts[0]?.shard.count ?? 0;
@@ -79,7 +79,7 @@ export function requireEveryShard(
     const shown = missing.slice(0, MISSING_SHOWN).map((index) => formatShard({ index, count }));
     const more = missing.length > shown.length ? ` and ${missing.length - shown.length} more` : "";
     const which = missing.length === 1 ? `shard ${shown} is` : `shards ${shown.join(", ")}${more} are`;
-    throw unmergeable(`gap: ${which} missing; give the reports of all ${count} shards`);
+    throw unmergeable(`gap: ${which} missing; include the reports of all ${count} shards`);
   }
   for (const { file, shard, runs, runsDue } of parts) {
     if (runs >= runsDue) continue;

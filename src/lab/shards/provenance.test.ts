@@ -19,7 +19,7 @@ for (const [kind, code, other] of [
   ["an image or a package", "dist/programs/worker.mjs", "docs/lab/shards.md"],
   ["a clone", "src/raft/log.ts", "src/raft/log.test.ts"],
 ] as const) {
-  test(`the build of ${kind} is the same in any directory, and changes with its code`, () => {
+  test(`the build digest of ${kind} depends only on its code, not on its directory`, () => {
     assert.equal(buildOf({ [code]: "one" }), buildOf({ [code]: "one", [other]: "" }));
     assert.notEqual(buildOf({ [code]: "one" }), buildOf({ [code]: "two" }));
   });

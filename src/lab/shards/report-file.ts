@@ -52,7 +52,7 @@ export function checkedReport<Report extends { readonly format: string; readonly
   if (found.format !== format) throw new ReportError(`${file} is not a ${format}`);
   if (found.version !== version) {
     const other = JSON.stringify(found.version);
-    throw new ReportError(`${file} has format version ${other}, not ${version}; use the Keelson that wrote it`);
+    throw new ReportError(`${file} has format version ${other}, not ${version}; use the Keelson version that wrote it`);
   }
   const [issue] = fields.safeParse(report).error?.issues ?? [];
   if (issue !== undefined)

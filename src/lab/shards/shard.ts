@@ -12,7 +12,7 @@ export const SHARDS_MAX = 100_000;
 /** The schema of a shard in a report file. */
 export const SHARD = z
   .object({ index: z.int().min(1), count: z.int().min(1).max(SHARDS_MAX) })
-  .refine(({ index, count }) => index <= count, "its index exceeds its count");
+  .refine(({ index, count }) => index <= count, "the shard index exceeds the shard count");
 
 /** Formats a shard as, for example, "2/4". */
 export function formatShard({ index, count }: Shard): string {

@@ -217,7 +217,7 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     events: WHOLE,
     keyframes: listOf(
       recordOf({ at: NUMBER, events: WHOLE, offset: WHOLE }, ""),
-      "a list of places with at, events and offset",
+      "a list of positions with at, events and offset",
     ),
   },
 };

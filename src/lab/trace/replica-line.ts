@@ -40,7 +40,7 @@ export function parseReplicaLine(
   }
   const parsed = parseTraceLine(JSON.stringify({ ...fields, type, at, replica }));
   if (parsed.kind === "event") return { kind: "event", event: inOrder(parsed.event) };
-  return { kind: "error", reason: parsed.kind === "error" ? parsed.reason : "no event" };
+  return { kind: "error", reason: parsed.kind === "error" ? parsed.reason : "not a trace event" };
 }
 
 /** Moves the type and the time to the front of the event, for readability. */

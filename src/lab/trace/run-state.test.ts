@@ -24,7 +24,7 @@ function viewAfter(...events: readonly TraceEvent[]): RunView {
 
 const n1 = { at: 1, replica: "n1" } as const;
 
-test("a replica's fields stay until they are replaced, also by null", () => {
+test("RunState keeps a replica's fields until a state event replaces or clears them", () => {
   const { n1: replica } = viewAfter(
     {
       ...n1,
@@ -48,7 +48,7 @@ test("a replica's fields stay until they are replaced, also by null", () => {
   });
 });
 
-test("who leads no longer has no progress of followers", () => {
+test("RunState clears the followers' progress when a leader steps down", () => {
   const { n1: replica } = viewAfter(
     { ...n1, type: "state", role: "leader", progress: { n2: { match: 0, next: 1 } } },
     { ...n1, type: "state", role: "follower" },
@@ -56,7 +56,7 @@ test("who leads no longer has no progress of followers", () => {
   assert.deepEqual(replica, { status: "up", role: "follower" });
 });
 
-test("the log follows its changes: appended, overwritten, truncated, compacted, replaced by a snapshot", () => {
+test("RunState tracks log appends, overwrites, truncation, compaction and installed snapshots", () => {
   const entry = (index: number, term: number) => ({ index, term });
   const log = (...changes: NonNullable<Extract<TraceEvent, { type: "state" }>["log"]>) => {
     const view = viewAfter({ ...n1, type: "state", log: changes }).replicas["n1"];
@@ -75,7 +75,7 @@ test("the log follows its changes: appended, overwritten, truncated, compacted, 
   const received = { kind: "compact", to: 9, term: 4 } as const;
   assert.deepEqual(log(three, received, { kind: "truncate", from: 12 }), [9, 4, []]);
   const lostAgain = [received, { kind: "truncate", from: 2 }, { kind: "compact", to: 2, term: 1 }] as const;
-  assert.deepEqual(log(three, ...lostAgain), [2, 1, []], "a crash took the snapshot");
+  assert.deepEqual(log(three, ...lostAgain), [2, 1, []], "a crash lost the snapshot");
   assert.deepEqual(log(three, { kind: "compact", to: 9, term: 4 }), [9, 4, []]);
   assert.deepEqual(
     log(three, { kind: "compact", to: 2, term: 1 }, { kind: "append", entries: [entry(2, 1), entry(3, 3)] }),
@@ -84,7 +84,7 @@ test("the log follows its changes: appended, overwritten, truncated, compacted, 
   assert.deepEqual(log({ kind: "append", entries: [entry(7, 2)] }), [6, 0, ["7/2"]], "a trace that begins later");
 });
 
-test("a restart keeps what is on disk, a wiped one nothing", () => {
+test("RunState keeps persistent state across a restart, unless the disk was wiped", () => {
   const life: readonly TraceEvent[] = [
     {
       ...n1,
@@ -120,7 +120,7 @@ test("pausing and resuming a dead replica leaves it dead", () => {
   assert.equal(status("kill", "pause"), "dead");
 });
 
-test("a dead replica that reports its state has restarted", () => {
+test("RunState treats a state event from a dead replica as a restart", () => {
   const { n1: replica } = viewAfter(
     { ...n1, type: "state", role: "leader", term: 3, commitIndex: 2 },
     { ...n1, type: "kill" },
@@ -129,7 +129,7 @@ test("a dead replica that reports its state has restarted", () => {
   assert.deepEqual(replica, { status: "up", role: "follower", term: 3 });
 });
 
-test("timers, messages under way, open operations and partitions come and go", () => {
+test("RunState tracks timers, in-flight messages, pending operations and partitions", () => {
   const begun: readonly TraceEvent[] = [
     { ...n1, type: "timer", timer: "election", action: "set", due: 150 },
     { type: "send", at: 1, id: 7, from: "n1", to: "n2", message: "append", heartbeat: true },
@@ -151,7 +151,7 @@ test("timers, messages under way, open operations and partitions come and go", (
   assert.deepEqual(ended, viewAfter());
 });
 
-test("from any keyframe on, a reader sees what one sees who read everything", () => {
+test("reading a trace from any keyframe gives the same state as reading it from the start", () => {
   const seed = process.env["KEELSON_SEED"] ?? "trace-keyframes";
   const lines: { line: string; keyframe: Keyframe | undefined }[] = [];
   const writer = new TraceWriter((line, keyframe) => lines.push({ line, keyframe }), { keyframeEvents: 50 });
@@ -178,7 +178,7 @@ test("from any keyframe on, a reader sees what one sees who read everything", ()
   for (const state of fromKeyframes) assert.deepEqual(state.view(), whole.view(), `KEELSON_SEED=${seed}`);
 });
 
-test("keyframes take at most a bounded part of a trace, however large the state", () => {
+test("keyframes take a bounded fraction of a trace, even if the state is large", () => {
   let characters = 0;
   let ofKeyframes = 0;
   const writer = new TraceWriter(

@@ -67,13 +67,13 @@ const OPTIONAL = new Set([
 ]);
 
 for (const event of Object.values(EXAMPLES)) {
-  test(`a ${event.type} event comes back as it was written, from one line`, () => {
+  test(`a ${event.type} trace event survives a round trip through one JSON line`, () => {
     const line = encodeTraceEvent(event);
     assert.ok(!line.includes("\n"));
     assert.deepEqual(parseTraceLine(line), { kind: "event", event });
   });
 
-  test(`a ${event.type} event without one of its fields is an error or means less, never something else`, () => {
+  test(`a ${event.type} trace event may omit optional fields, but not required fields`, () => {
     for (const field of Object.keys(event)) {
       const { [field]: _, ...rest } = JSON.parse(encodeTraceEvent(event)) as Record<string, unknown>;
       const result = parseTraceLine(JSON.stringify(rest));
@@ -92,17 +92,17 @@ for (const event of Object.values(EXAMPLES)) {
   });
 }
 
-test("times are written to the microsecond", () => {
+test("trace timestamps are rounded to microseconds", () => {
   assert.equal(encodeTraceEvent({ type: "heal", at: 1234.56789 }), '{"type":"heal","at":1234.568}');
 });
 
-test("an unknown kind of event is skipped, for it may come from a later version", () => {
+test("parseTraceLine skips unknown event types, for forward compatibility", () => {
   assert.deepEqual(parseTraceLine('{"type":"teleport","at":3,"replica":"0000"}'), { kind: "skip", at: 3 });
   assert.deepEqual(parseTraceLine(""), { kind: "skip" });
   assert.deepEqual(parseTraceLine('{"type":"toString","at":3}'), { kind: "skip", at: 3 });
 });
 
-test("what is no event is an error that names the reason", () => {
+test("parseTraceLine reports why a malformed line is not an event", () => {
   const reasons = ["{", "[]", "7", "null", '{"at":1}', '{"type":"heal"}', '{"type":"heal","at":"1"}'].map((line) => {
     const result = parseTraceLine(line);
     return result.kind === "error" ? result.reason : result.kind;
@@ -118,7 +118,7 @@ test("what is no event is an error that names the reason", () => {
   ]);
 });
 
-test("a trace of another format or version is refused", () => {
+test("parseTraceLine rejects an unknown format or version", () => {
   const refused = [
     { ...RUN, format: "other" },
     { ...RUN, version: 99 },
@@ -129,12 +129,12 @@ test("a trace of another format or version is refused", () => {
   ]);
 });
 
-test("a trace of version 0 is read", () => {
+test("parseTraceLine accepts format version 0", () => {
   const old = { ...RUN, version: 0 };
   assert.deepEqual(parseTraceLine(JSON.stringify(old)), { kind: "event", event: old });
 });
 
-test("a writer keeps the order of time: what comes late gets the time of the event before", () => {
+test("TraceWriter gives an out-of-order event the previous event's timestamp", () => {
   const lines: string[] = [];
   const writer = new TraceWriter((line) => lines.push(line));
   writer.write(RUN);
@@ -147,7 +147,7 @@ test("a writer keeps the order of time: what comes late gets the time of the eve
   assert.equal(writer.eventCount, 3);
 });
 
-test("a trace begins with its one run event", () => {
+test("TraceWriter requires exactly one run event, at the start", () => {
   const writer = new TraceWriter(() => {});
   assert.throws(() => writer.write({ type: "heal", at: 5 }), RangeError);
   writer.write(RUN);
