@@ -91,7 +91,7 @@ export class Campaign {
     this.#earlierMs = earlier?.wallMs ?? 0;
     this.#done = new SeedSet(earlier?.done.ranges);
     for (const task of earlier?.partlyDone ?? []) this.#noteDone(task);
-    this.#total = this.#runsToCome();
+    this.#total = this.#remainingRuns();
     const counters = COUNTERS[job.kind] ?? [];
     this.#tally = new Tally({ counters, ...(earlier && { earlier: earlier.totals }) });
     for (const sample of earlier?.samples ?? []) this.#tally.samples.push(sample);
@@ -131,7 +131,7 @@ export class Campaign {
   }
 
   /** Returns the number of remaining runs, or undefined if the seed range is practically endless. */
-  #runsToCome(): number | undefined {
+  #remainingRuns(): number | undefined {
     const { seeds, earlier } = this.#options;
     const asked = seeds.to - seeds.from + 1;
     if (asked > ENDLESS_SEEDS) return undefined;

@@ -16,7 +16,7 @@ import { type Waiting, wait } from "./waiting.ts";
  * stepped down waits for a while before it does so again.
  */
 const [EPISODE_SHARE, FAULTS_SHARE] = [1 / 5, 1 / 6];
-const SOUND: DiskCondition = { logDelayMs: 0, storeHangs: false };
+const HEALTHY: DiskCondition = { logDelayMs: 0, storeHangs: false };
 const FAULT_MS_MAX = 8000;
 const RESIGNATION_MS_MAX = 3 * SERVE_DEFAULTS.electionTimeoutMs;
 /** The time until the next write, which exposes a disk fault. The store commits once per second. */
@@ -58,7 +58,7 @@ export class BadDisks {
     const leader = stage.leaderOf();
     if (leader === undefined) return;
     yield* this.#random.chance(0.25) ? this.#slowAll(leader) : this.#troubleLeader(leader);
-    for (const machine of machines) this.#set(machine, SOUND);
+    for (const machine of machines) this.#set(machine, HEALTHY);
     yield* recovery(stage);
   }
 
@@ -68,7 +68,7 @@ export class BadDisks {
     counts["disks that hang or are slow"]++;
     this.#set(victim, this.#drawCondition());
     const endMs = Math.min(plan.faultsMs, nowMs + this.#random.float() * FAULT_MS_MAX);
-    timeline.queue.at(endMs, () => this.#set(victim, SOUND));
+    timeline.queue.at(endMs, () => this.#set(victim, HEALTHY));
   }
 
   *#troubleLeader(leader: JoinMachine): Waiting {
@@ -103,7 +103,7 @@ export class BadDisks {
   *#slowAll(leader: JoinMachine): Waiting {
     const stage = this.#stage;
     const logDelayMs = this.#random.integer({ from: 100, to: 400 });
-    for (const machine of stage.machines) this.#set(machine, { ...SOUND, logDelayMs });
+    for (const machine of stage.machines) this.#set(machine, { ...HEALTHY, logDelayMs });
     for (const untilMs = stage.nowMs + ALL_SLOW_MS; stage.nowMs < untilMs; yield) {
       const isResigning = leader.member?.served.replica.raftStatus().transferTarget !== undefined;
       if (isResigning || stage.leaderOf() !== leader) broken("slow disks cause no election", `${leader.name} stepped down`);

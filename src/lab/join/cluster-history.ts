@@ -63,7 +63,7 @@ export class ClusterHistory {
     return committedMembership(this.invariants.truth);
   }
 
-  beganWith(id: MemberId): boolean {
+  isInitialMember(id: MemberId): boolean {
     return this.#firstMembers.includes(id);
   }
 

@@ -13,7 +13,7 @@ const IN_FLIGHT_MS = 2000;
 /** How long to observe a cluster that cannot recover. Longer than the wait before a bootstrap, and than an election. */
 const WATCHED_MS = 5000;
 
-type Prospect = "recovers" | "no quorum" | "uncertain quorum" | "two clusters" | "forgotten member";
+type ExpectedRecovery = "recovers" | "no quorum" | "uncertain quorum" | "two clusters" | "forgotten member";
 
 /** Yields until the cluster has recovered, or has been watched long enough if it can't. Throws RuleBroken. */
 export function* recovery(stage: JoinStage): Generator<void, void> {
@@ -24,7 +24,7 @@ export function* recovery(stage: JoinStage): Generator<void, void> {
 class Ending {
   readonly #stage: JoinStage;
   readonly #healedMs: number;
-  #state: { readonly prospect: Prospect; readonly sinceMs: number; committed: number } | undefined;
+  #state: { readonly prospect: ExpectedRecovery; readonly sinceMs: number; committed: number } | undefined;
 
   constructor(stage: JoinStage) {
     this.#stage = stage;
@@ -36,7 +36,7 @@ class Ending {
     const { judge, machines, counts, nowMs } = this.#stage;
     const living = judge.clusters.filter((cluster) => cluster.holdersAmong(machines).length > 0);
     for (const cluster of living) judge.requireVotersStarted(cluster);
-    const prospect = this.#prospectOf(living);
+    const prospect = this.#expectedRecoveryOf(living);
     const committed = judge.clusters.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
     if (this.#state?.prospect !== prospect) this.#state = { prospect, sinceMs: nowMs, committed };
     const forMs = nowMs - this.#state.sinceMs;
@@ -71,7 +71,7 @@ class Ending {
     return Math.max(...names.flatMap((one) => names.map((other) => network.calmSinceMs(one, other))));
   }
 
-  #prospectOf([cluster, second]: readonly ClusterHistory[]): Prospect {
+  #expectedRecoveryOf([cluster, second]: readonly ClusterHistory[]): ExpectedRecovery {
     const { machines, plan } = this.#stage;
     if (!plan.isAuto) return "recovers"; // at most one disk of three is lost
     if (second !== undefined) return "two clusters";
@@ -88,7 +88,7 @@ class Ending {
   #obstacleIn(cluster: ClusterHistory | undefined): string | undefined {
     const { machines, writes } = this.#stage;
     if (cluster === undefined) return "there is no cluster";
-    const lacking = machines.flatMap((machine) => lackOf(machine, cluster) ?? []);
+    const lacking = machines.flatMap((machine) => recoveryBlockerOf(machine, cluster) ?? []);
     if (lacking.length > 0) return lacking.join("; ");
     const { voters, learners } = cluster.membership;
     if (voters.length + learners.length > machines.length) return "the cluster has more members than hosts";
@@ -99,7 +99,7 @@ class Ending {
   }
 }
 
-function lackOf({ name, member }: JoinMachine, { membership, commitIndex }: ClusterHistory): string | undefined {
+function recoveryBlockerOf({ name, member }: JoinMachine, { membership, commitIndex }: ClusterHistory): string | undefined {
   if (member === undefined) return `${name} is not a member`;
   const { memberId, replica } = member.served;
   if (!membership.voters.includes(nodeIdOf(memberId))) return `${name} is not a voter`;

@@ -195,7 +195,7 @@ export class JoinJudge {
     const voters = cluster.membershipsOn(this.#parts.machines).flatMap((membership) => membership.voters);
     const id = voters
       .map(memberIdOf)
-      .find((voter) => !this.#startedIds.has(voter) && !cluster.beganWith(voter) && !addedByHand.has(voter));
+      .find((voter) => !this.#startedIds.has(voter) && !cluster.isInitialMember(voter) && !addedByHand.has(voter));
     if (id !== undefined)
       broken("a newcomer votes only after its start", `member ${idText(id)} is a voter, but has never started`);
   }
@@ -204,7 +204,7 @@ export class JoinJudge {
     const { machines, committed } = this.#parts;
     const rivals = this.clusters.flatMap((cluster) => cluster.holdersAmong(machines));
     if (this.clusters.length > 0 && rivals.length === 0) this.exclude("excluded: every disk wiped");
-    for (const rival of rivals) this.#requireOutOfReach(machine, rival);
+    for (const rival of rivals) this.#requireUnreachable(machine, rival);
     if (rivals.length > 0) this.exclude("excluded: all seeds wiped, the other members down or cut off");
     const cluster: ClusterHistory = new ClusterHistory(identity, (command) => {
       if (command.type === "member-remove") this.#removed(command.id);
@@ -215,7 +215,7 @@ export class JoinJudge {
   }
 
   /** Checks that `founder`, which bootstraps a second cluster, could not know that `rival` belongs to the first. */
-  #requireOutOfReach(founder: JoinMachine, rival: JoinMachine): void {
+  #requireUnreachable(founder: JoinMachine, rival: JoinMachine): void {
     const { timeline, peers } = this.#parts;
     const { now } = timeline.queue;
     const { identity } = rival.directory;
@@ -224,7 +224,7 @@ export class JoinJudge {
       broken("there is one cluster", `${founder.name} bootstraps a second cluster, although ${rival.name} ${why}`);
     // Announcements go to the addresses in the flags and the log, so they may miss a host that has moved.
     if (founder.peerUrls[0] !== peerUrlOf(founder.name)) return;
-    if (identity !== undefined && this.clusterOf(identity.clusterId)?.beganWith(identity.memberId))
+    if (identity !== undefined && this.clusterOf(identity.clusterId)?.isInitialMember(identity.memberId))
       second("is an initial member of the first cluster and still has its disk");
     if (initialPeers.includes(rival.name) && (identity?.sinceMs ?? now) < now - ROUND_MS_MAX)
       second("is listed in --initial-cluster and has data");

@@ -2,7 +2,7 @@
 // Because no other fault is active, the episode can check for an exact outcome.
 import { JOIN_VERSION } from "../../db/join/index.ts";
 import { mountLogsLate, mountLogTooLate, mountVolumesLate } from "./late-mounts.ts";
-import { damageBeyondBudget, damageWithoutRoom, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
+import { damageBeyondBudget, damageWithoutSpace, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
 import { restoreNewestLast, restoreTogether } from "./restored-volumes.ts";
 import type { Scene } from "./scene.ts";
 import type { EpisodeKind } from "./situations.ts";
@@ -19,7 +19,7 @@ const EPISODES: Readonly<Record<EpisodeKind, { play(scene: Scene): Waiting; host
   "late log disks": { play: mountLogsLate, hostsMin: 3 },
   "a log disk later than the wait": { play: mountLogTooLate, hostsMin: 3 },
   "damage beyond the budget": { play: damageBeyondBudget, hostsMin: 3 },
-  "no room for a repair": { play: damageWithoutRoom, hostsMin: 3 },
+  "no room for a repair": { play: damageWithoutSpace, hostsMin: 3 },
   "a faulty release": { play: rollOutFaultyRelease, hostsMin: 3 },
   "removed machines return": { play: returnAfterRemoval, hostsMin: 4 },
 };

@@ -24,7 +24,7 @@ export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
       finishMove(stage);
       removeDeletedClone(stage);
     }
-    for (const machine of stage.machines) tend(stage, machine);
+    for (const machine of stage.machines) intervene(stage, machine);
     disarmWithoutMajority(stage);
     yield;
   }
@@ -92,7 +92,7 @@ function disarmWithoutMajority(stage: JoinStage): void {
   stage.operate({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, leader);
 }
 
-function tend(stage: JoinStage, machine: JoinMachine): void {
+function intervene(stage: JoinStage, machine: JoinMachine): void {
   const { judge, timeline } = stage;
   const { identity, isForeign } = machine.directory;
   const isLeftOver = identity?.doubt !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;

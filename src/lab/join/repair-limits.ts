@@ -35,7 +35,7 @@ export function* damageBeyondBudget(scene: Scene): Waiting {
   yield* recovery(stage);
 }
 
-export function* damageWithoutRoom(scene: Scene): Waiting {
+export function* damageWithoutSpace(scene: Scene): Waiting {
   const victims = noteVictims(scene.stage, scene.minority);
   for (const machine of victims) {
     machine.directory.files.isTight = true;

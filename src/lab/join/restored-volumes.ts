@@ -71,11 +71,11 @@ export function* restoreNewestLast(scene: Scene): Waiting {
     if (idOn(machine) !== ids.get(machine))
       broken(RULE, `${machine.name} was replaced without an operator's request`);
   }
-  if (stage.plan.isAuto) for (const machine of forked) yield* keepClusterData(stage, machine, clients);
+  if (stage.plan.isAuto) for (const machine of forked) yield* removeAndRejoin(stage, machine, clients);
 }
 
 /** Removes the diverged member as an operator would, and checks that it rejoins and quarantines its old data. */
-function* keepClusterData(stage: JoinStage, machine: JoinMachine, clients: Clients): Waiting {
+function* removeAndRejoin(stage: JoinStage, machine: JoinMachine, clients: Clients): Waiting {
   const id = idOn(machine);
   const expected = `${machine.name} joins again`;
   for (const _ of expect(stage, { rule: RULE, expected }, () => machine.server?.member?.isReady === true)) {

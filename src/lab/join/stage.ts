@@ -109,7 +109,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   refused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
     this.haveRefused.add(machine);
-    if (this.#excuseDamage(machine)) machine.directory = new WatchedDirectory();
+    if (this.#hasUnrepairableDamage(machine)) machine.directory = new WatchedDirectory();
     else if (machine.mistake?.type === "force" && !machine.mistake.despiteLeader) machine.mistake = undefined;
     else if (!this.mayRefuse.has(machine))
       throw new RuleBroken(
@@ -120,7 +120,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   /** Returns whether the machine has corruption that it cannot repair. With `auto`, records an exclusion. */
-  #excuseDamage({ directory, state, isOwnOnlySeed }: JoinMachine): boolean {
+  #hasUnrepairableDamage({ directory, state, isOwnOnlySeed }: JoinMachine): boolean {
     const { lacksIdentity, isUnreadable, identity } = directory;
     if (!lacksIdentity && !isUnreadable && identity?.doubt !== "damaged") return false;
     if (state !== "auto") return true;

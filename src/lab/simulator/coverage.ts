@@ -83,7 +83,7 @@ export const situations = [
  * The counters that apply only to the system `core`. Database members change one member at a time, have their own
  * snapshot transfer, and have no client sessions.
  */
-const ofCoreAlone: readonly string[] = [
+const coreOnlySituations: readonly string[] = [
   "commits by a joint configuration",
   "snapshots installed",
   "joint configurations begun",
@@ -138,7 +138,7 @@ export const memberSituations: readonly Situation[] = /* @__PURE__ */ ofMembers(
 
 /** This is a function so that tree shaking can drop the call tables from bundles that don't use the list. */
 function ofMembers(): readonly Situation[] {
-  return [...situations.filter((situation) => !ofCoreAlone.includes(situation)), ...ofDatabase, ...callSituations()];
+  return [...situations.filter((situation) => !coreOnlySituations.includes(situation)), ...ofDatabase, ...callSituations()];
 }
 
 export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number] | CallSituation;

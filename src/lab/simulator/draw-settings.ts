@@ -178,7 +178,7 @@ const SPARES = 6;
 
 function drawMembers(prng: Prng, seed: string): RunSettings {
   const settings = withCatchUpCheck(new Prng(`${seed}/catch-up`), drawDatabase(prng));
-  const paced = prng.chance(0.5) ? outOfStep(prng, settings) : settings;
+  const paced = prng.chance(0.5) ? withTightLimits(prng, settings) : settings;
   return withCoincidences(new Prng(`${seed}/coincidences`), withLargeRevisions(new Prng(`${seed}/revisions`), paced));
 }
 
@@ -198,7 +198,7 @@ function withLargeRevisions(prng: Prng, settings: RunSettings): RunSettings {
 }
 
 /** Provokes logs that are compacted while a follower needs them, full queues, and very late messages. */
-function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseRun): RunSettings {
+function withTightLimits(prng: Prng, { raft, network, database, ...others }: DatabaseRun): RunSettings {
   const heldType = prng.chance(0.25) ? { heldType: prng.pick(heldTypesOfMembers) } : {};
   const limits = {
     pendingProposalsMax: prng.pick([3, 16_384]),

@@ -12,7 +12,7 @@ export interface System {
   /** Nodes whose addition, promotion or removal was requested. Each change may still take effect. */
   readonly changing?: { readonly joining: ReadonlySet<string>; readonly leaving: ReadonlySet<string> };
   /** Creates a machine without starting it. */
-  machineAt(place: MachineIdentity): SimulatedMachine;
+  createMachine(place: MachineIdentity): SimulatedMachine;
   /** Called after the machines' first start. */
   begin?(): void;
   /** Called when an entry is committed for the first time. */

@@ -117,7 +117,7 @@ export class World
     this.journal.emit(() => trace.runEvent({ seed, settings, clients: this.clients.map(({ name }) => name) }));
     const { database } = settings;
     this.system = database === undefined ? new CoreSystem(this) : new DatabaseSystem(this, database, options.observer);
-    this.machines = settings.nodes.map((id, number) => this.system.machineAt({ id, number, membership }));
+    this.machines = settings.nodes.map((id, number) => this.system.createMachine({ id, number, membership }));
     this.invariants.replicas = this.machines;
   }
 
@@ -306,7 +306,7 @@ export class World
     if (this.isTraced) this.journal.emitAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
   }
 
-  learnt({ id: replica }: SimulatedMachine, what: () => string): void {
+  traceObservation({ id: replica }: SimulatedMachine, what: () => string): void {
     this.journal.emit(() => ({ type: "annotation", at: this.journal.at, text: what(), topic: "client", replica }));
   }
 

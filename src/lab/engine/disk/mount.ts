@@ -104,7 +104,7 @@ export function mountStorage(
     scheduler,
     capacityBytes: Number.POSITIVE_INFINITY,
     segmentBytes: SEGMENT_BYTES,
-    requireFreeSpace: (directory) => disk.requireRoom(directory),
+    requireFreeSpace: (directory) => disk.requireSpace(directory),
     async replaceFile(file, text) {
       await sleep(incarnation, pace.drawSyncMs(random));
       requireAlive(incarnation);

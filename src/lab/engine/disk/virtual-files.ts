@@ -70,12 +70,12 @@ export class VirtualFiles implements SmallFiles {
   }
 
   /** Throws ENOSPC if the disk is full. */
-  requireRoom(file: string): void {
+  requireSpace(file: string): void {
     if (this.isFull) throw systemError("ENOSPC", file);
   }
 
   write(file: string, text: string): void {
-    this.requireRoom(file);
+    this.requireSpace(file);
     if (!this.exists(file)) this.#change([this.#link(file, new TextFile())]);
     this.#require(file, TextFile).text = text;
   }

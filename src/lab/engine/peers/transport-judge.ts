@@ -135,13 +135,13 @@ export class TransportJudge {
     const wasWorking = one !== undefined && other !== undefined && this.#bulkWorkingSinceMs(one, other) < sinceMs;
     this.#slowUntilMs.set(pair, Math.max(this.#slowUntilMs.get(pair) ?? 0, sinceMs + ms));
     if (!wasWorking) return;
-    const requireExcuse = (): void => {
+    const checkClose = (): void => {
       const hasWorked = this.#isRunning(one) && this.#isRunning(other) && this.#workingSinceMs(one, other) < sinceMs;
       if (hasWorked)
         this.#broken("a working link stays connected", `a slow connection from ${from} to ${to} was closed`);
     };
     // Wait for the next periodic check, which picks up membership changes that would justify the close.
-    caller.atRelease(() => this.#timeline.queue.after(CHECK_EVERY_MS, requireExcuse));
+    caller.atRelease(() => this.#timeline.queue.after(CHECK_EVERY_MS, checkClose));
   }
 
   get #nowMs(): number {

@@ -5,8 +5,8 @@ import type { CallPorts } from "../database/observer.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { CallRequest } from "./call.ts";
 import { drawSetup, USER_NAMES } from "./draw-auth.ts";
-import { type CallDrawing, COMMANDS, drawCall } from "./draw-calls.ts";
-import { drawFilling } from "./draw-requests.ts";
+import { type CallGeneratorContext, COMMANDS, drawCall } from "./draw-calls.ts";
+import { drawBulkPut } from "./draw-requests.ts";
 
 /** The interval between the commands that enable authentication, and the delay before that setup is retried. */
 const SETUP_STEP_MS = 5;
@@ -15,14 +15,14 @@ const SETUP_PAUSE_MS = 300;
 /** The time that a write usually needs. */
 const OVERTAKE_MS = 100;
 
-type Draw = (drawing: CallDrawing) => CallRequest["call"];
+type Draw = (drawing: CallGeneratorContext) => CallRequest["call"];
 
 interface Signing {
   readonly rootChance: number;
 }
 
 /** A running member, with the context for generating calls to it. */
-interface Target extends CallDrawing {
+interface Target extends CallGeneratorContext {
   readonly node: string;
 }
 
@@ -64,13 +64,13 @@ export class CallChaos {
 
   #call(target: Target, draw: Draw, { rootChance }: Signing): void {
     const call = draw(target);
-    this.#send(target.node, { call, ...this.#drawSigner(target, this.#prng.chance(rootChance)) });
+    this.#send(target.node, { call, ...this.#drawCredentials(target, this.#prng.chance(rootChance)) });
     if ((call.type === "range-stream" || call.type === "watch") && this.#prng.chance(0.1)) this.#overtake(target);
   }
 
   /** Overwrites the keys, and compacts their history while a slow reader still needs it. */
   #overtake(target: Target): void {
-    this.#send(target.node, { call: { type: "txn", request: drawFilling(target) }, by: "cluster" });
+    this.#send(target.node, { call: { type: "txn", request: drawBulkPut(target) }, by: "cluster" });
     this.#ports.after(OVERTAKE_MS, () => {
       const { revision } = target.replica.watchable.store;
       this.#send(target.node, { call: { type: "compact", revision }, by: "cluster" });
@@ -99,7 +99,7 @@ export class CallChaos {
    * Picks the caller's credentials: usually a fresh token, but sometimes the user's previous token, a certificate for
    * an unknown user, or none.
    */
-  #drawSigner({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
+  #drawCredentials({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
     const prng = this.#prng;
     if (auth.users.length === 0 || prng.chance(0.03)) return {};
     const known = USER_NAMES.filter((name) => auth.user(name) !== undefined);

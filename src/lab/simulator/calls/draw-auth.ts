@@ -2,7 +2,7 @@
 import { decodeText } from "../../../base/index.ts";
 import { type AuthChange, type AuthState, type KeyPermission, PERMISSION_TYPES, ROOT } from "../../../db/auth/index.ts";
 import type { Plain } from "./call.ts";
-import { type Drawing, drawEnd, WRITTEN_KEYS } from "./draw-requests.ts";
+import { type GeneratorContext, drawEnd, WRITTEN_KEYS } from "./draw-requests.ts";
 
 /** The users besides root. The first two are created at the start, with the first two roles. */
 export const USER_NAMES = ["bea", "cy", "dé"];
@@ -12,7 +12,7 @@ const NEED_ROOT = ["enable", "enable", "rotate-token-key"] as const;
 
 /** The weight and the generator of each type of change. */
 export const AUTH_CHANGES: {
-  readonly [Type in AuthChange["type"]]: readonly [number, (drawing: Drawing) => Plain<AuthChange & { type: Type }>];
+  readonly [Type in AuthChange["type"]]: readonly [number, (drawing: GeneratorContext) => Plain<AuthChange & { type: Type }>];
 } = {
   enable: [1, (drawing) => ({ type: "enable", tokenKey: drawSecret(drawing) })],
   disable: [1, () => ({ type: "disable" })],
@@ -36,7 +36,7 @@ export const AUTH_CHANGES: {
  * Returns the changes that enable authentication. If no role has permissions yet, also creates two users with different
  * permissions.
  */
-export function drawSetup(drawing: Drawing, auth: AuthState): readonly Plain<AuthChange>[] {
+export function drawSetup(drawing: GeneratorContext, auth: AuthState): readonly Plain<AuthChange>[] {
   const root = auth.user(ROOT);
   const changes: Plain<AuthChange>[] = [];
   const tooEarly = () => (drawing.prng.chance(0.3) ? [AUTH_CHANGES[drawing.prng.pick(NEED_ROOT)][1](drawing)] : []);
@@ -63,24 +63,24 @@ export function drawSetup(drawing: Drawing, auth: AuthState): readonly Plain<Aut
   return changes;
 }
 
-function drawUser({ prng }: Drawing): string {
+function drawUser({ prng }: GeneratorContext): string {
   return prng.chance(0.2) ? ROOT : prng.pick(USER_NAMES);
 }
 
-function drawRole({ prng }: Drawing): string {
+function drawRole({ prng }: GeneratorContext): string {
   return prng.chance(0.2) ? ROOT : prng.pick(ROLE_NAMES);
 }
 
-function drawSecret({ prng }: Drawing): string {
+function drawSecret({ prng }: GeneratorContext): string {
   return `secret ${prng.integer({ from: 1, to: 99 })}`;
 }
 
-function drawPassword(drawing: Drawing): string | null {
+function drawPassword(drawing: GeneratorContext): string | null {
   return drawing.prng.chance(0.2) ? null : drawSecret(drawing);
 }
 
 /** A role and a permission. With `heldChance`, the role already has a permission for that range. */
-function drawGrant(drawing: Drawing, { heldChance }: { readonly heldChance: number }) {
+function drawGrant(drawing: GeneratorContext, { heldChance }: { readonly heldChance: number }) {
   const { prng, replica } = drawing;
   const [role, permission] = [drawRole(drawing), drawPermission(drawing)];
   const held = replica.auth.role(role)?.permissions ?? [];
@@ -89,7 +89,7 @@ function drawGrant(drawing: Drawing, { heldChance }: { readonly heldChance: numb
   return { role, permission: { ...permission, key: decodeText(key), rangeEnd: decodeText(rangeEnd) } };
 }
 
-function drawPermission(drawing: Drawing): Plain<KeyPermission> {
+function drawPermission(drawing: GeneratorContext): Plain<KeyPermission> {
   const { prng } = drawing;
   const key = prng.pick(["\0", "x", ...WRITTEN_KEYS]);
   return { type: prng.pick(PERMISSION_TYPES), key, rangeEnd: prng.chance(0.3) ? "" : drawEnd(drawing, key) };

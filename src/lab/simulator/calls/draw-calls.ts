@@ -5,9 +5,9 @@ import { attributesOf } from "../database/commands.ts";
 import type { MemberCall, OwnCommandType, Plain, Query } from "./call.ts";
 import { AUTH_CHANGES } from "./draw-auth.ts";
 import {
-  type Drawing,
+  type GeneratorContext,
   drawDelete,
-  drawFilling,
+  drawBulkPut,
   drawIncrement,
   drawLease,
   drawLeaseId,
@@ -20,22 +20,22 @@ import {
   namesOf,
 } from "./draw-requests.ts";
 
-export interface CallDrawing extends Drawing {
+export interface CallGeneratorContext extends GeneratorContext {
   /** The machines that have never been members. */
   readonly spares: readonly string[];
 }
 
 /** A call type's weight and generator. Types with weight 0 are scheduled separately, at their own rate. */
-type Draw<Type> = readonly [weight: number, draw: (drawing: CallDrawing) => Plain<MemberCall & { type: Type }>];
+type Draw<Type> = readonly [weight: number, draw: (drawing: CallGeneratorContext) => Plain<MemberCall & { type: Type }>];
 
 /** No machine has this id. */
 const STRANGER = "ff";
 export const ALARM_TYPES: Record<AlarmType, null> = { nospace: null, corrupt: null };
 
 const TRANSACTIONS = [
-  [4, drawFilling],
+  [4, drawBulkPut],
   [3, drawOverlapping],
-  [13, (drawing: Drawing) => drawTxn(drawing, { depth: 2, isReadOnly: false })],
+  [13, (drawing: GeneratorContext) => drawTxn(drawing, { depth: 2, isReadOnly: false })],
 ] as const;
 
 export const COMMANDS: {
@@ -123,7 +123,7 @@ export const QUERIES: { readonly [Type in Query["type"]]: Draw<Type> } = {
   backup: [0.3, () => ({ type: "backup", isSerializable: true })],
 };
 
-export function drawCall(drawing: CallDrawing): Plain<MemberCall> {
+export function drawCall(drawing: CallGeneratorContext): Plain<MemberCall> {
   const commands = Object.values(COMMANDS).filter((draw) => typeof draw !== "string");
   return weighted(drawing.prng, [...commands, ...Object.values(QUERIES)])[1](drawing);
 }
@@ -137,22 +137,22 @@ function weighted<Choice extends readonly [number, unknown]>(prng: Prng, choices
   return prng.pick(choices);
 }
 
-function drawConsistency({ prng }: Drawing): { readonly isSerializable?: true } {
+function drawConsistency({ prng }: GeneratorContext): { readonly isSerializable?: true } {
   return prng.chance(0.6) ? { isSerializable: true } : {};
 }
 
-function drawMember({ prng, replica }: Drawing): string {
+function drawMember({ prng, replica }: GeneratorContext): string {
   return prng.pick([STRANGER, ...replica.members().map(({ id }) => id.toString(16))]);
 }
 
 /** Adds a spare machine, or tries to re-add an initial member that is still present or recorded as removed. */
-function drawAddition({ prng, replica, spares }: CallDrawing): Plain<MemberCall & { type: "member-add" }> {
+function drawAddition({ prng, replica, spares }: CallGeneratorContext): Plain<MemberCall & { type: "member-add" }> {
   const isRemembered = replica.wasRemoved(0xa1n) || (replica.clusterVersion >= 2 && replica.voters().includes(0xa1n));
   const id = isRemembered && prng.chance(0.5) ? "a1" : (spares[0] ?? STRANGER);
   return { type: "member-add", id, peerUrls: [`http://added-${id}`], isLearner: prng.chance(0.5) };
 }
 
-function drawUpdate(drawing: Drawing): Plain<MemberCall & { type: "member-update" }> {
+function drawUpdate(drawing: GeneratorContext): Plain<MemberCall & { type: "member-update" }> {
   const id = drawMember(drawing);
   const moved = `http://moved-${id}:${drawing.prng.integer({ from: 1, to: 9 })}`;
   return {

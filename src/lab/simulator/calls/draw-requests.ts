@@ -17,7 +17,7 @@ import type { Replica } from "../../../db/replica/index.ts";
 import type { Plain } from "./call.ts";
 
 /** The inputs of a generator. It inspects the target replica to choose values at the boundaries of its state. */
-export interface Drawing {
+export interface GeneratorContext {
   readonly prng: Prng;
   readonly replica: Replica;
 }
@@ -36,7 +36,7 @@ const LEASES = ["1001", "100000002", "7fffffffffffffff", "-5"];
 type Options<Request> = {
   readonly [Name in keyof Request as object extends Pick<Request, Name> ? Name : never]-?: readonly [
     chance: number,
-    draw: (drawing: Drawing, key: string) => Plain<Required<Request>[Name]>,
+    draw: (drawing: GeneratorContext, key: string) => Plain<Required<Request>[Name]>,
   ];
 };
 
@@ -88,7 +88,7 @@ export const WATCH_OPTIONS: Options<WatchRequest> = {
 /** Generates an operand for each compare target, given the current version of the compared key. */
 export const COMPARE_TARGETS: {
   readonly [Target in Compare["target"]]: (
-    drawing: Drawing,
+    drawing: GeneratorContext,
     kv: StoredKeyValue | undefined,
   ) => Plain<Pick<Compare & { target: Target }, "target" | "operand">>;
 } = {
@@ -112,7 +112,7 @@ export interface TxnShape {
 }
 
 export const OPERATIONS: {
-  readonly [Type in RequestOp["type"]]: (drawing: Drawing, shape: TxnShape) => Plain<RequestOp & { type: Type }>;
+  readonly [Type in RequestOp["type"]]: (drawing: GeneratorContext, shape: TxnShape) => Plain<RequestOp & { type: Type }>;
 } = {
   range: (drawing) => ({ type: "range", request: drawRange(drawing) }),
   put: (drawing) => ({ type: "put", request: drawPut(drawing) }),
@@ -120,12 +120,12 @@ export const OPERATIONS: {
   txn: (drawing, shape) => ({ type: "txn", request: drawTxn(drawing, { ...shape, depth: shape.depth - 1 }) }),
 };
 
-export function drawRange(drawing: Drawing): Plain<RangeRequest> {
+export function drawRange(drawing: GeneratorContext): Plain<RangeRequest> {
   const key = drawing.prng.pick(READ_KEYS);
   return { key, ...drawOptions(drawing, RANGE_OPTIONS, key) };
 }
 
-export function drawPut(drawing: Drawing): Plain<PutRequest> {
+export function drawPut(drawing: GeneratorContext): Plain<PutRequest> {
   const key = drawing.prng.pick(WRITTEN_KEYS);
   const { lease, ttlSeconds, replacesLease, grantSeconds, ...options } = drawOptions(drawing, PUT_OPTIONS, key);
   const value = options.ignoreValue === true ? "" : drawing.prng.pick(VALUES);
@@ -137,7 +137,7 @@ export function drawPut(drawing: Drawing): Plain<PutRequest> {
 }
 
 /** Generates an increment, often of a leased key, whose lease must be preserved. The largest deltas test overflow. */
-export function drawIncrement(drawing: Drawing): Plain<IncrementRequest> {
+export function drawIncrement(drawing: GeneratorContext): Plain<IncrementRequest> {
   const { prng } = drawing;
   const leased = WRITTEN_KEYS.filter((key) => drawVersion(drawing, key)?.lease);
   const key = prng.pick(leased.length > 0 && prng.chance(0.4) ? leased : WRITTEN_KEYS);
@@ -145,17 +145,17 @@ export function drawIncrement(drawing: Drawing): Plain<IncrementRequest> {
   return { key, delta, ...drawOptions(drawing, INCREMENT_OPTIONS, key) };
 }
 
-export function drawDelete(drawing: Drawing): Plain<DeleteRangeRequest> {
+export function drawDelete(drawing: GeneratorContext): Plain<DeleteRangeRequest> {
   const key = drawing.prng.pick(WRITTEN_KEYS);
   return { key, ...drawOptions(drawing, DELETE_OPTIONS, key) };
 }
 
-export function drawWatch(drawing: Drawing): Plain<WatchRequest> {
+export function drawWatch(drawing: GeneratorContext): Plain<WatchRequest> {
   const key = drawing.prng.pick(READ_KEYS);
   return { key, ...drawOptions(drawing, WATCH_OPTIONS, key) };
 }
 
-export function drawTxn(drawing: Drawing, shape: TxnShape): Plain<TxnRequest> {
+export function drawTxn(drawing: GeneratorContext, shape: TxnShape): Plain<TxnRequest> {
   const { prng } = drawing;
   const types = namesOf(OPERATIONS).filter((type) =>
     type === "txn" ? shape.depth > 0 : type === "range" || !shape.isReadOnly,
@@ -170,7 +170,7 @@ export function drawTxn(drawing: Drawing, shape: TxnShape): Plain<TxnRequest> {
 }
 
 /** A transaction that puts most keys, so that ranges have something to filter, sort and compare. */
-export function drawFilling(drawing: Drawing): Plain<TxnRequest> {
+export function drawBulkPut(drawing: GeneratorContext): Plain<TxnRequest> {
   const { prng } = drawing;
   const lease = prng.chance(0.3) ? { lease: drawLease(drawing) } : {};
   const success = prng
@@ -183,7 +183,7 @@ export function drawFilling(drawing: Drawing): Plain<TxnRequest> {
 }
 
 /** Generates a transaction that both puts and deletes one key, in a random order and in random nested branches. */
-export function drawOverlapping(drawing: Drawing): Plain<TxnRequest> {
+export function drawOverlapping(drawing: GeneratorContext): Plain<TxnRequest> {
   const { prng } = drawing;
   const key = prng.pick(WRITTEN_KEYS);
   const put = (): Plain<RequestOp> => {
@@ -201,7 +201,7 @@ export function drawOverlapping(drawing: Drawing): Plain<TxnRequest> {
   return { compare: [], success: prng.shuffle([nested(deletion, 1), nested(put, 2)]), failure: [] };
 }
 
-function drawCompare(drawing: Drawing): Plain<Compare> {
+function drawCompare(drawing: GeneratorContext): Plain<Compare> {
   const { prng } = drawing;
   const key = prng.pick(WRITTEN_KEYS);
   const range = prng.chance(0.4) ? { key, rangeEnd: drawEnd(drawing, key) } : { key };
@@ -210,26 +210,26 @@ function drawCompare(drawing: Drawing): Plain<Compare> {
 }
 
 /** The end of a range: mostly a later key or no bound, sometimes one that selects a single key or none. */
-export function drawEnd({ prng }: Drawing, key: string): string {
+export function drawEnd({ prng }: GeneratorContext, key: string): string {
   if (prng.chance(0.15)) return prng.pick(["", ...WRITTEN_KEYS]);
   return prng.pick(["\0", "\0", ...WRITTEN_KEYS.filter((end) => end > key)]);
 }
 
 /** Picks a revision within the retained history, at one of its boundaries, or just outside it. */
-export function drawRevision({ prng, replica }: Drawing): number {
+export function drawRevision({ prng, replica }: GeneratorContext): number {
   const { revision, compactRevision } = replica.watchable.store;
   const within = prng.integer({ from: Math.max(1, compactRevision), to: revision });
   return prng.pick([within, within, near(prng, revision), near(prng, compactRevision)]);
 }
 
 /** Picks a lease ID, usually of an existing lease. */
-export function drawLease({ prng, replica }: Drawing): string {
+export function drawLease({ prng, replica }: GeneratorContext): string {
   const granted = replica.watchable.store.leases().map(({ id }) => id.toString(16));
   const own = LEASES.filter((id) => granted.includes(id));
   return prng.pick(own.length > 0 && prng.chance(0.85) ? own : LEASES);
 }
 
-export function drawLeaseId({ prng }: Drawing): string {
+export function drawLeaseId({ prng }: GeneratorContext): string {
   return prng.pick(LEASES);
 }
 
@@ -237,8 +237,8 @@ export function namesOf<Name extends string>(table: Readonly<Record<Name, unknow
   return Object.keys(table) as Name[];
 }
 
-function drawOptions<Table extends Record<string, readonly [number, (drawing: Drawing, key: string) => unknown]>>(
-  drawing: Drawing,
+function drawOptions<Table extends Record<string, readonly [number, (drawing: GeneratorContext, key: string) => unknown]>>(
+  drawing: GeneratorContext,
   table: Table,
   key: string,
 ) {
@@ -249,7 +249,7 @@ function drawOptions<Table extends Record<string, readonly [number, (drawing: Dr
 }
 
 /** The current version of a key, if it exists. */
-function drawVersion({ prng, replica }: Drawing, key = prng.pick(WRITTEN_KEYS)): StoredKeyValue | undefined {
+function drawVersion({ prng, replica }: GeneratorContext, key = prng.pick(WRITTEN_KEYS)): StoredKeyValue | undefined {
   const found = replica.watchable.store.range({ key: encodeText(key) });
   return "kvs" in found ? found.kvs[0] : undefined;
 }

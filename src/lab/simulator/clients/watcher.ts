@@ -30,7 +30,7 @@ export class SimulatedWatcher {
   readonly #ledger: Ledger;
   readonly #coverage: CoverageCounter;
   readonly #name: string;
-  readonly #learnt: Environment["learnt"];
+  readonly #traceObservation: Environment["traceObservation"];
   readonly #events: EventLine[] = [];
   /** Events with their previous versions. They are checked at the end, because the ledger may not know them yet. */
   readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
@@ -46,10 +46,10 @@ export class SimulatedWatcher {
   /** `number` selects the watch request. */
   constructor(
     number: number,
-    { ledger, coverage, learnt }: Pick<Environment, "coverage" | "learnt"> & { readonly ledger: Ledger },
+    { ledger, coverage, traceObservation }: Pick<Environment, "coverage" | "traceObservation"> & { readonly ledger: Ledger },
   ) {
     this.#name = `w${number + 1}`;
-    this.#learnt = learnt;
+    this.#traceObservation = traceObservation;
     this.#request = WATCH_REQUESTS[number % WATCH_REQUESTS.length] ?? ALL_KEYS;
     this.#ledger = ledger;
     this.#coverage = coverage;
@@ -104,7 +104,7 @@ export class SimulatedWatcher {
         continue;
       }
       this.#coverage.note("event watched", response.events.length);
-      if (this.#member !== undefined) this.#learnt(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
+      if (this.#member !== undefined) this.#traceObservation(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
       for (const event of response.events) {
         this.#events.push(line(response.revision, event.type, event.kv));
         const isGone = event.kv.modRevision - 1 < compactRevision;

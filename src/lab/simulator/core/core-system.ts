@@ -4,7 +4,7 @@ import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/i
 import type { TraceEntry } from "../../trace/index.ts";
 import { operationIdOf } from "../clients/client-messages.ts";
 import { describeRequest } from "../clients/history.ts";
-import { answersAlike, noteCommand, readSeesCommitted } from "../invariants/client-rules.ts";
+import { requireSameResult, noteCommand, readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { type StoreContents, type System, VALUES_MAX } from "../system.ts";
 import { decodeCommand } from "./command.ts";
@@ -13,7 +13,7 @@ import { CoreReplica } from "./core-replica.ts";
 import { CoreService } from "./core-service.ts";
 import type { WriteResult } from "./key-value-store.ts";
 import type { StateMachineListener } from "./ready-pipeline.ts";
-import { appliesInOrder, snapshotGivesStateBack, statesAreEqual } from "./state-machine-rules.ts";
+import { appliesInOrder, snapshotRoundTrips, statesAreEqual } from "./state-machine-rules.ts";
 
 export class CoreSystem implements System, StateMachineListener {
   readonly #world: Environment;
@@ -27,7 +27,7 @@ export class CoreSystem implements System, StateMachineListener {
     this.#service = new CoreService(world);
   }
 
-  machineAt(place: MachineIdentity): CoreReplica {
+  createMachine(place: MachineIdentity): CoreReplica {
     const replica = new CoreReplica(this.#world, place, { service: this.#service, listener: this });
     this.#replicas.push(replica);
     return replica;
@@ -41,7 +41,7 @@ export class CoreSystem implements System, StateMachineListener {
   }
 
   sweep(): void {
-    for (const { id, running } of this.#replicas) if (running !== undefined) snapshotGivesStateBack(id, running);
+    for (const { id, running } of this.#replicas) if (running !== undefined) snapshotRoundTrips(id, running);
   }
 
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation"> {
@@ -79,7 +79,7 @@ export class CoreSystem implements System, StateMachineListener {
     if (entry.type === "command" && result !== undefined) {
       const { operationTable } = this.#world;
       const command = decodeCommand(entry.command);
-      answersAlike(operationTable, { command, result, id: replica.id });
+      requireSameResult(operationTable, { command, result, id: replica.id });
       const isRepeated = (operationTable.of(command.client, command.seq).committedAt ?? index) < index;
       if (isRepeated || result === "refused" || result === "old") this.#ineffective.set(index, entry.term);
     }

@@ -33,7 +33,7 @@ export function statesAreEqual(
 }
 
 /** S7, S8: a snapshot restores the same state, and the incremental hash equals the recomputed one. */
-export function snapshotGivesStateBack(id: string, { store }: CoreProcess): void {
+export function snapshotRoundTrips(id: string, { store }: CoreProcess): void {
   if (KeyValueStore.decode(store.encode()).hash !== store.hash) {
     throw new RuleBroken(
       "state-hash",

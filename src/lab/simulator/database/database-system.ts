@@ -91,14 +91,14 @@ export class DatabaseSystem implements System, MemberListener {
       },
     });
     const { coverage } = world;
-    const learnt = world.learnt.bind(world);
+    const traceObservation = world.traceObservation.bind(world);
     this.watchers = Array.from(
       { length: settings.watchers },
-      (_, number) => new SimulatedWatcher(number, { ledger, coverage, learnt }),
+      (_, number) => new SimulatedWatcher(number, { ledger, coverage, traceObservation }),
     );
   }
 
-  machineAt(place: MachineIdentity): SimulatedMember {
+  createMachine(place: MachineIdentity): SimulatedMember {
     const isFirst = this.#world.settings.voters.includes(place.id);
     const past = isFirst ? { firstMembers: this.firstMembers } : { firstMembers: [], membership: membershipOf([]) };
     const setup = { ...place, ...past, settings: this.#settings, observer: this.#observer };

@@ -138,7 +138,7 @@ export class MemberRequests {
       this.#ledger.take(store);
     }
     if (request.kind === "member-remove" && !this.canSpare(request.id, node)) return;
-    if (request.kind === "lease-revoke") this.#leases.givenBack(request.lease);
+    if (request.kind === "lease-revoke") this.#leases.revoked(request.lease);
     const lockRevision = "lock" in request ? this.#lockRevisions.get(`${request.lock}/${request.lease}`) : undefined;
     const proposed = replica.propose(this.#service.signed(commandOf(request, lockRevision)), member.clock);
     if ("refused" in proposed) return;
@@ -172,11 +172,11 @@ export class MemberRequests {
     if (request.kind === "put-locked") {
       const what = `${request.key}=${request.value}`;
       const text = `lease ${lease} ${isDone ? `writes ${what}` : `may not write ${what}: ${lock} isn't its lock`}`;
-      this.#world.learnt(member, () => text);
+      this.#world.traceObservation(member, () => text);
       return;
     }
     if (isDone) this.#lockRevisions.set(`${lock}/${lease}`, result.revision);
-    this.#world.learnt(member, () =>
+    this.#world.traceObservation(member, () =>
       isDone ? `lease ${lease} gets ${lock} at revision ${result.revision}` : `lease ${lease} doesn't get ${lock}`,
     );
   }

@@ -17,7 +17,7 @@ import {
 import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
 import type { LogIndex, RaftNode } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
-import type { Death } from "../faults/choices.ts";
+import type { CrashParameters } from "../faults/choices.ts";
 import type { TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
@@ -112,7 +112,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   #servedIndex: LogIndex = 0;
   readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
   /** The duration and outcome of the next or the pending append. */
-  #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
+  #nextSync: { readonly ms: number; readonly failure: CrashParameters | undefined } | undefined;
 
   constructor(world: Environment, place: MemberSetup, listener: MemberListener) {
     super(world, place);
@@ -372,7 +372,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     });
   }
 
-  #drawSync(): { readonly ms: number; readonly failure: Death | undefined } {
+  #drawSync(): { readonly ms: number; readonly failure: CrashParameters | undefined } {
     const n = ++this.#counts.sync;
     return { failure: this.world.choices.syncError(this.number, n), ms: this.durationOf("sync", n) };
   }

@@ -35,7 +35,7 @@ export interface ExhaustiveResult extends ExhaustiveProgress {
 }
 
 const NODES = ["n1", "n2", "n3"];
-const STATES_PER_LOOK = 1000;
+const STATES_PER_YIELD = 1000;
 const TIMEOUT = { type: "timeout" } as const;
 const PROPOSAL = { type: "proposal" } as const;
 const RESTART = { type: "restart" } as const;
@@ -78,7 +78,7 @@ interface Transitions {
 export function* searchExhaustively(bounds: SearchBounds): Generator<ExhaustiveProgress, ExhaustiveResult, void> {
   const search = new Search(bounds);
   while (search.progress.open > 0) {
-    const end = search.visitSome(STATES_PER_LOOK);
+    const end = search.visitSome(STATES_PER_YIELD);
     if (end !== undefined) return { ...search.progress, ...end };
     yield search.progress;
   }

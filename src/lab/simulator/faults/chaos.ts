@@ -10,7 +10,7 @@ import { electionMs, type Rates } from "../settings.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
-import { deathFields, drawDeath } from "./choices.ts";
+import { crashFields, drawCrash } from "./choices.ts";
 import { Coincidences } from "./coincidences.ts";
 import type { Action, Decision, UntimedAction } from "./decisions.ts";
 import { exponential, logUniform } from "./distributions.ts";
@@ -180,7 +180,7 @@ export class Chaos {
     this.#do({ type: "partition", cut: cutFrom(lostFirst) });
     const cutOff = () => {
       this.#do({ type: "partition", cut: cutFrom(new Set(nodes)) });
-      if (settings.rates.deathNotice !== undefined) this.#takeForDead(leader);
+      if (settings.rates.deathNotice !== undefined) this.#falselyReportDead(leader);
       // The followers that stayed longest may crash, and so forget the leader.
       if (settings.rates.crash === undefined) return;
       for (const replica of this.#world.machines) {
@@ -197,7 +197,7 @@ export class Chaos {
   }
 
   /** Falsely reports an isolated leader as dead. Two leaders then coexist briefly, and clients use both. */
-  #takeForDead(leader: SimulatedMachine): void {
+  #falselyReportDead(leader: SimulatedMachine): void {
     this.#announceDeath(leader.id);
     const ask = this.#ofSystem?.askReplaced;
     if (ask === undefined) return;
@@ -212,7 +212,7 @@ export class Chaos {
 
   #crash({ id, running }: SimulatedMachine): void {
     if (running === undefined) return;
-    this.#do({ type: "crash", node: id, ...deathFields(drawDeath(this.#prng, this.#world.settings)) });
+    this.#do({ type: "crash", node: id, ...crashFields(drawCrash(this.#prng, this.#world.settings)) });
     if (this.#world.settings.rates.deathNotice !== undefined) this.#announceDeath(id);
   }
 

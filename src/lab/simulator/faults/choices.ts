@@ -7,7 +7,7 @@ import type { Boundary, Decision, Incident, TimedStep } from "./decisions.ts";
 import { heavyTailed } from "./distributions.ts";
 
 /** The parameters of a crash. */
-export interface Death {
+export interface CrashParameters {
   readonly downMs: number;
   /** Seeds the damage to unsynced writes. If undefined, they are all lost. */
   readonly damage: number | undefined;
@@ -28,11 +28,11 @@ export interface Choices {
   /** The duration of the node's n-th step of a kind, in ms. */
   duration(node: number, step: TimedStep, n: number): number;
   /** Whether the node's n-th sync fails. */
-  syncError(node: number, n: number): Death | undefined;
+  syncError(node: number, n: number): CrashParameters | undefined;
   /** Whether the node's n-th start reads a wrong bit. */
-  misread(node: number, n: number): Death | undefined;
+  misread(node: number, n: number): CrashParameters | undefined;
   /** Whether the process dies when it passes the boundary for the n-th time. */
-  death(node: number, boundary: Boundary, n: number): Death | undefined;
+  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined;
   /** Ends all faults, and caps all delays. */
   heal(): void;
 }
@@ -140,28 +140,28 @@ export class DrawnChoices implements Choices {
     return ms;
   }
 
-  syncError(node: number, n: number): Death | undefined {
+  syncError(node: number, n: number): CrashParameters | undefined {
     const { syncError } = this.#settings.process;
     if (this.#calm || syncError === 0 || !this.#process.chance(syncError)) return undefined;
-    const death = this.#drawDeath();
-    this.#record?.push({ type: "sync-error", node: this.#nameOf(node), n, ...deathFields(death) });
+    const death = this.#drawCrash();
+    this.#record?.push({ type: "sync-error", node: this.#nameOf(node), n, ...crashFields(death) });
     return death;
   }
 
-  misread(node: number, n: number): Death | undefined {
+  misread(node: number, n: number): CrashParameters | undefined {
     const { misreading = 0 } = this.#settings.database ?? {};
     if (this.#calm || misreading === 0 || !this.#process.chance(misreading)) return undefined;
-    const death = { ...this.#drawDeath(), damage: this.#process.uint32() };
+    const death = { ...this.#drawCrash(), damage: this.#process.uint32() };
     this.#record?.push({ type: "misread", node: this.#nameOf(node), n, ...death });
     return death;
   }
 
-  death(node: number, boundary: Boundary, n: number): Death | undefined {
+  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
     const { crashAtBoundary } = this.#settings.process;
     const chance = crashAtBoundary * (WEIGHTS[boundary] ?? 1);
     if (this.#calm || chance === 0 || !this.#process.chance(chance)) return undefined;
-    const death = this.#drawDeath();
-    this.#record?.push({ type: "die", node: this.#nameOf(node), boundary, n, ...deathFields(death) });
+    const death = this.#drawCrash();
+    this.#record?.push({ type: "die", node: this.#nameOf(node), boundary, n, ...crashFields(death) });
     return death;
   }
 
@@ -170,8 +170,8 @@ export class DrawnChoices implements Choices {
     this.#usual = [Math.min(this.#settings.network.delayMs, CALM_DELAY_MS)];
   }
 
-  #drawDeath(): Death {
-    return drawDeath(this.#process, this.#settings);
+  #drawCrash(): CrashParameters {
+    return drawCrash(this.#process, this.#settings);
   }
 
   #nameOf(node: number): string {
@@ -180,14 +180,14 @@ export class DrawnChoices implements Choices {
 }
 
 /** Chooses a random downtime for a crash, and the seed for its effect on the disk. */
-export function drawDeath(prng: Prng, settings: RunSettings): Death {
+export function drawCrash(prng: Prng, settings: RunSettings): CrashParameters {
   const { downMaxMs, tornWrites } = settings.process;
   const atLeast = prng.chance(0.3) ? electionMs(settings) : 0;
   return { downMs: prng.float() * downMaxMs + atLeast, damage: tornWrites ? prng.uint32() : undefined };
 }
 
 /** Converts crash parameters to the fields of a recorded decision. */
-export function deathFields({ downMs, damage }: Death): { downMs: number; damage?: number } {
+export function crashFields({ downMs, damage }: CrashParameters): { downMs: number; damage?: number } {
   return damage === undefined ? { downMs } : { downMs, damage };
 }
 
@@ -198,7 +198,7 @@ export class ReplayedChoices implements Choices {
   readonly #names: EndpointNames;
   readonly #messages = new Map<number, Map<number, readonly number[]>>();
   readonly #slow = new Map<string, number>();
-  readonly #deaths = new Map<string, Death>();
+  readonly #deaths = new Map<string, CrashParameters>();
   #usual: readonly number[];
   #calm = false;
 
@@ -222,15 +222,15 @@ export class ReplayedChoices implements Choices {
     return this.#slow.get(`${this.#names[node]}/${step}/${n}`) ?? usual;
   }
 
-  syncError(node: number, n: number): Death | undefined {
+  syncError(node: number, n: number): CrashParameters | undefined {
     return this.#calm ? undefined : this.#deaths.get(`${this.#names[node]}/sync/${n}`);
   }
 
-  misread(node: number, n: number): Death | undefined {
+  misread(node: number, n: number): CrashParameters | undefined {
     return this.#calm ? undefined : this.#deaths.get(`${this.#names[node]}/start/${n}`);
   }
 
-  death(node: number, boundary: Boundary, n: number): Death | undefined {
+  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
     return this.#calm || this.#deaths.size === 0
       ? undefined
       : this.#deaths.get(`${this.#names[node]}/${boundary}/${n}`);

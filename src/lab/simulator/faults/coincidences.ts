@@ -55,9 +55,9 @@ const DELAYS_OF_MEMBERS: readonly Delay[] = [
 ];
 
 /** The change that makes a held message stale. */
-type Upset = "retry" | "transfer" | "isolate" | "mute" | "restart";
-const UPSETS: readonly Upset[] = ["retry", "transfer", "transfer", "isolate", "isolate", "isolate", "restart"];
-const UPSETS_OF_FOLLOWERS: readonly Upset[] = ["retry", "transfer", "isolate", "restart", "restart"];
+type Disruption = "retry" | "transfer" | "isolate" | "mute" | "restart";
+const DISRUPTIONS: readonly Disruption[] = ["retry", "transfer", "transfer", "isolate", "isolate", "isolate", "restart"];
+const FOLLOWER_DISRUPTIONS: readonly Disruption[] = ["retry", "transfer", "isolate", "restart", "restart"];
 
 /** The sets of disk operations to stall together. Operations that are not stalled overtake those that are. */
 const STALLS: readonly (readonly TimedStep[])[] = [["sync"], ["sync"], ["sync"], ["apply"]];
@@ -104,12 +104,12 @@ export class Coincidences {
     if (pair === undefined || this.#isHolding) return;
     this.#isHolding = true;
     const delay = this.#prng.pick(this.#isCore ? DELAYS : DELAYS_OF_MEMBERS);
-    const upset = this.#prng.pick(delay.at === "leader" ? UPSETS : UPSETS_OF_FOLLOWERS);
+    const disruption = this.#prng.pick(delay.at === "leader" ? DISRUPTIONS : FOLLOWER_DISRUPTIONS);
     // Each process numbers its requests from 1. Restart the follower first, so that the request IDs from before and
     // after the next restart are likely to collide.
-    if (upset === "restart" && delay.at === "follower") this.#restart(pair.follower);
+    if (disruption === "restart" && delay.at === "follower") this.#restart(pair.follower);
     const isReady = () => pair[delay.at].running?.node.leader !== undefined;
-    this.#repeat(nothing, { forMs: this.#election, until: isReady }, () => this.#hold(pair, delay, upset));
+    this.#repeat(nothing, { forMs: this.#election, until: isReady }, () => this.#hold(pair, delay, disruption));
   }
 
   /** Stalls a disk under writes while the links stay fast, and usually cuts its power before it has caught up. */
@@ -126,7 +126,7 @@ export class Coincidences {
     if (againMs > 0) this.#ports.after(0.9 * ms, () => stall(0.1 * ms + againMs));
     // Votes, and entries that replace others, queue up behind the stalled write.
     if (this.#prng.chance(0.5)) {
-      const { isDone, undo } = this.#upset(
+      const { isDone, undo } = this.#disrupt(
         this.#prng.pick(["transfer", "isolate", "mute", "mute"] as const),
         pair,
         victim,
@@ -149,7 +149,7 @@ export class Coincidences {
     return { leader, follower: this.#prng.pick(this.#prng.chance(1 / 3) ? lagging : followers) };
   }
 
-  #hold(pair: Pair, delay: Delay, upset: Upset): void {
+  #hold(pair: Pair, delay: Delay, disruption: Disruption): void {
     const { leader, follower } = pair;
     const receiver = pair[delay.at];
     this.#ports.do({ type: "hold", node: receiver.id, message: delay.message });
@@ -158,7 +158,7 @@ export class Coincidences {
     const ask = () => this.#ask(pair, delay);
     const heldMs = this.#prng.float() * this.#prng.pick([0.3, 1.5]) * this.#election;
     this.#repeat(ask, { forMs: heldMs }, () => {
-      const { isDone, undo } = this.#upset(upset, pair, receiver);
+      const { isDone, undo } = this.#disrupt(disruption, pair, receiver);
       this.#repeat(ask, { forMs: WAIT_MAX * this.#election, until: isDone }, () => this.#trickle(pair, delay, undo));
     });
   }
@@ -178,8 +178,8 @@ export class Coincidences {
   /**
    * Replaces the leader, restarts `delayed`, or only lets retries happen. `isDone` holds once that has taken effect.
    */
-  #upset(
-    upset: Upset,
+  #disrupt(
+    disruption: Disruption,
     { leader, follower }: Pair,
     delayed: SimulatedMachine,
   ): { isDone: () => boolean; undo: () => void } {
@@ -188,7 +188,7 @@ export class Coincidences {
     const term = leader.running?.node.term ?? 0;
     const isReplaced = () => (committed.at(-1)?.term ?? 0) > term;
     const undo = nothing;
-    switch (upset) {
+    switch (disruption) {
       case "retry": {
         const until = queue.now + 0.6 * this.#election;
         return { isDone: () => queue.now > until, undo };
@@ -198,7 +198,7 @@ export class Coincidences {
         return { isDone: isReplaced, undo };
       case "isolate":
       case "mute":
-        return { isDone: isReplaced, undo: this.#cutOff(leader, { hears: upset === "mute" }) };
+        return { isDone: isReplaced, undo: this.#cutOff(leader, { hears: disruption === "mute" }) };
       case "restart":
         this.#restart(delayed);
         return { isDone: () => delayed.running?.node.leader !== undefined, undo };

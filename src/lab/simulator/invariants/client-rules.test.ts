@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { answersAlike, noteCommand, OperationTable, tookEffectAt } from "./client-rules.ts";
+import { requireSameResult, noteCommand, OperationTable, tookEffectAt } from "./client-rules.ts";
 
 const command = (seq: number) => ({ client: 0, seq, kind: "put", key: 0, value: `${seq}`, expected: "" }) as const;
 
@@ -8,9 +8,9 @@ test("tookEffectAt returns undefined for a write that commits after its client's
   const operationTable = new OperationTable();
   for (const seq of [1, 2]) operationTable.begin(0, seq, 0);
   noteCommand(operationTable, command(2), 1);
-  answersAlike(operationTable, { command: command(2), result: "ok", id: "n1" });
+  requireSameResult(operationTable, { command: command(2), result: "ok", id: "n1" });
   noteCommand(operationTable, command(1), 2);
-  answersAlike(operationTable, { command: command(1), result: "old", id: "n1" });
+  requireSameResult(operationTable, { command: command(1), result: "old", id: "n1" });
 
   assert.equal(tookEffectAt(operationTable.of(0, 2), "put"), 1);
   assert.equal(tookEffectAt(operationTable.of(0, 1), "put"), undefined);

@@ -68,7 +68,7 @@ export function noteCommand(
 /**
  * L4: a duplicate gets the first result, at every replica. "old" is exempt: the client had moved on and never sees it.
  */
-export function answersAlike(
+export function requireSameResult(
   operationTable: OperationTable,
   { command, result, id }: { command: CoreCommand; result: WriteResult; id: string },
 ): void {

@@ -77,7 +77,7 @@ export function remembersAcrossRestart(
 }
 
 /** R2, R3, D1: recovery finds the last synced term and vote. */
-export function findsItsPromises(
+export function recoversHardState(
   { hardStates }: GroundTruth,
   { id, number }: WatchedReplica,
   found: HardState | undefined,

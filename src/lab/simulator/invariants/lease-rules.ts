@@ -15,7 +15,7 @@ interface Promised {
 /** The expiry times that lease holders may rely on. */
 export class LeasePromises {
   readonly #promises = new Map<number, Promised>();
-  readonly #givenBack = new Set<number>();
+  readonly #revoked = new Set<number>();
   /** The maximum drift of a member's clock, which a holder must allow for. */
   readonly #clockDriftMax: number;
   readonly #coverage: CoverageCounter;
@@ -30,7 +30,7 @@ export class LeasePromises {
     lease: number,
     { askedAt, seconds, now }: { readonly askedAt: number; readonly seconds: number; readonly now: number },
   ): void {
-    if (this.#givenBack.has(lease)) return;
+    if (this.#revoked.has(lease)) return;
     const until = askedAt + (1000 * seconds) / (1 + this.#clockDriftMax);
     const known = this.#promises.get(lease);
     if (known === undefined) this.#promises.set(lease, { since: now, until, seenAt: new WeakSet() });
@@ -43,9 +43,9 @@ export class LeasePromises {
   }
 
   /** Records that the holder is revoking the lease, which may then disappear at any time. */
-  givenBack(lease: number): void {
+  revoked(lease: number): void {
     this.#promises.delete(lease);
-    this.#givenBack.add(lease);
+    this.#revoked.add(lease);
   }
 
   /** Checks a "lease not found" response to a renewal that was sent at `askedAt`. */

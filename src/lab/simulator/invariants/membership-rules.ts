@@ -87,7 +87,7 @@ export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }:
  * M8, dissertation §3.10: a leader accepts no proposals during a transfer; otherwise its successor might never catch
  * up.
  */
-export function transferringTakesNothing({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
+export function noProposalsDuringTransfer({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
   if (node.lastIndex <= seen.lastIndex) return;
   const { transferTarget } = node.status();
   if (transferTarget !== undefined) {

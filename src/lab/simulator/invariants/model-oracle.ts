@@ -106,7 +106,7 @@ export class ModelOracle implements DatabaseObserver {
     const notes = this.#notesOn(running);
     for (const message of effects.messages) this.#proposals.sent(message);
     for (const outcome of effects.outcomes) this.#proposals.concluded(live, outcome);
-    this.#requireLayersAbove(live, notes, effects);
+    this.#requireAuthAndCluster(live, notes, effects);
     this.#requireState(live, notes);
     const { renewals } = notes;
     const deadlines = this.#deadlinesOf(member);
@@ -160,7 +160,7 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   /** Compares the users and the cluster state when they change, and when they were read from a store. */
-  #requireLayersAbove({ id, running }: LiveMember, notes: Notes, effects: Effects): void {
+  #requireAuthAndCluster({ id, running }: LiveMember, notes: Notes, effects: Effects): void {
     const { replica } = running;
     const entry = this.#log.at(replica.appliedIndex);
     const before = notes.above?.auth === replica.auth ? notes.above.entry : undefined;

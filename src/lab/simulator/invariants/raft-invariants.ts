@@ -100,7 +100,7 @@ export class RaftInvariants {
     if (hardState !== undefined) this.#coverage.note("restarts");
     if (tornBytes > 0) this.#coverage.note("torn tails cut off");
     elections.remembersAcrossRestart(this.truth, replica, running);
-    elections.findsItsPromises(this.truth, replica, hardState);
+    elections.recoversHardState(this.truth, replica, hardState);
     if (snapshot !== undefined) snapshots.isCommittedPrefix(this.truth, replica, snapshot);
     this.#listener.started(replica);
   }
@@ -115,7 +115,7 @@ export class RaftInvariants {
     // Followers get this input too, but may still consider a voter a learner.
     if (input.type === "learner-restarted" && node.role === "leader")
       logs.forgetMatchOfLearner(this.truth, running, input.id);
-    if (input.type === "propose" || input.type === "membership") memberships.transferringTakesNothing(replica, running);
+    if (input.type === "propose" || input.type === "membership") memberships.noProposalsDuringTransfer(replica, running);
     const isLeader = node.role === "leader";
     if (isLeader && seen.role !== "leader") this.#becameLeader(replica, running);
     if (node.commitIndex > seen.commitIndex) {
@@ -191,7 +191,7 @@ export class RaftInvariants {
   compacted(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
     this.#coverage.note("snapshots taken");
     snapshots.isCommittedPrefix(this.truth, replica, snapshot);
-    snapshots.standsForWhatIsForgotten(replica, { snapshot, forgotTo });
+    snapshots.coversDiscardedEntries(replica, { snapshot, forgotTo });
     this.#listener.compacted(replica, snapshot);
   }
 

@@ -23,7 +23,7 @@ export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, sn
 }
 
 /** R17: compaction discards only entries that a durable snapshot covers. */
-export function standsForWhatIsForgotten(
+export function coversDiscardedEntries(
   { id }: WatchedReplica,
   { snapshot, forgotTo }: { snapshot: Snapshot; forgotTo: LogIndex },
 ): void {

@@ -7,7 +7,7 @@ import type { LogIndex, Membership } from "../../../raft/index.ts";
 import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
-import type { Choices, Death } from "../faults/choices.ts";
+import type { Choices, CrashParameters } from "../faults/choices.ts";
 import type { Boundary, TimedStep } from "../faults/decisions.ts";
 import type { OperationTable } from "../invariants/client-rules.ts";
 import type { RaftInvariants } from "../invariants/raft-invariants.ts";
@@ -39,7 +39,7 @@ export interface Environment {
   respond(from: SimulatedMachine, response: ClientResponse): void;
   crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void;
   /** Adds a client's observation to the trace. It has no other effect. */
-  learnt(machine: SimulatedMachine, what: () => string): void;
+  traceObservation(machine: SimulatedMachine, what: () => string): void;
 }
 
 /** The identity of a machine in its world. */
@@ -165,7 +165,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /** Crashes the process. During the fault phase, it restarts automatically after `death.downMs`. */
-  crash(why: string, death: Death): void {
+  crash(why: string, death: CrashParameters): void {
     if (this.running === undefined) return;
     this.previous = this.running;
     this.running = undefined;

@@ -81,7 +81,7 @@ export class ModelCluster {
   }
 
   /** Returns why a leader must not append this command now, or undefined if the command is valid. */
-  objectionTo(command: MemberCommand): string | undefined {
+  whyInvalid(command: MemberCommand): string | undefined {
     const { version, removed } = this.state;
     if (requiredVersion(command) > version) return `needs cluster version ${requiredVersion(command)}, not ${version}`;
     switch (command.type) {

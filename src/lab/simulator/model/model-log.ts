@@ -61,7 +61,7 @@ export class ModelLog {
   append(entry: Entry): ReplayedEntry {
     assert(entry.index === this.#entries.length, "entries are replayed in order, each once");
     const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
-    const objection = command && this.#cluster.objectionTo(command);
+    const objection = command && this.#cluster.whyInvalid(command);
     const result =
       entry.type === "membership" ? this.#cluster.changeMembership(entry.membership) : command && this.#apply(command);
     this.#entries.push({ term: entry.term, command, objection, result, ...this.#states() });

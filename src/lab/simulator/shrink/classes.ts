@@ -63,7 +63,7 @@ function* attemptRest(search: Search, rest: readonly Decision[]): ShrinkSteps<bo
   const { decisions } = search.best;
   const removed = decisions.length - rest.length;
   if (removed > MANY || removed > SHARE * decisions.length) {
-    return yield* search.attemptLike({ ...search.best, decisions: rest });
+    return yield* search.attemptWithOtherSeeds({ ...search.best, decisions: rest });
   }
   return yield* search.attemptDecisions(rest);
 }

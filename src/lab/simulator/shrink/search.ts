@@ -37,7 +37,7 @@ export class Search {
     const fails = violation !== undefined && this.#isSame(violation);
     if (fails) {
       this.violation = violation;
-      this.best = withoutAftermath(candidate, violation);
+      this.best = endingAtViolation(candidate, violation);
     }
     yield;
     return fails;
@@ -47,7 +47,7 @@ export class Search {
    * Like `attempt`, but retries with other election timeouts: after a large removal the failure may need another
    * leader.
    */
-  *attemptLike(candidate: Scenario): ShrinkSteps<boolean> {
+  *attemptWithOtherSeeds(candidate: Scenario): ShrinkSteps<boolean> {
     if (yield* this.attempt(candidate)) return true;
     for (let other = 1; other <= OTHER_SEEDS; other++) {
       if (yield* this.attempt({ ...candidate, seed: `${other}` })) return true;
@@ -69,7 +69,7 @@ export class Search {
  * Ends the scenario at its violation. Linearizability is checked only at the end of a run, so such a violation has no
  * useful time.
  */
-function withoutAftermath(scenario: Scenario, { oracle, at }: RuleViolation): Scenario {
+function endingAtViolation(scenario: Scenario, { oracle, at }: RuleViolation): Scenario {
   const safetyMs = Math.ceil(at) + AFTERMATH_MS;
   if (scenario.liveness || oracle === "linearizability" || safetyMs >= scenario.settings.safetyMs) return scenario;
   return endingAt(scenario, safetyMs);

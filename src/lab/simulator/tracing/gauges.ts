@@ -27,7 +27,7 @@ export interface GaugeReading {
 }
 
 /** The previous reading of a machine. */
-interface Look {
+interface LastReading {
   readonly running: SimulatedMachine["running"];
   readonly contents: StoreContents | undefined;
   /** The reading's other fields, for comparison. */
@@ -37,7 +37,7 @@ interface Look {
 export class Gauges {
   readonly #world: World;
   readonly #report: (reading: GaugeReading) => void;
-  readonly #looks = new Map<SimulatedMachine, Look>();
+  readonly #lastReadings = new Map<SimulatedMachine, LastReading>();
 
   constructor(world: World, report: (reading: GaugeReading) => void) {
     this.#world = world;
@@ -52,15 +52,15 @@ export class Gauges {
   #read(machine: SimulatedMachine): void {
     const { system, journal, settings } = this.#world;
     const { id: replica, running, isDiskLost } = machine;
-    const look = this.#looks.get(machine);
-    const before = look?.running === running ? look?.contents : undefined;
+    const last = this.#lastReadings.get(machine);
+    const before = last?.running === running ? last?.contents : undefined;
     const isApplied = running !== undefined && running.appliedIndex !== before?.appliedIndex;
     const contents = (isApplied ? system.contentsOf(machine, before) : undefined) ?? before;
     const timerDue = machine.electionDue;
     const votes = running?.node.votesGranted ?? [];
     const summary = `${timerDue}/${votes}/${isDiskLost}`;
-    if (summary === look?.summary && contents === look.contents) return;
-    this.#looks.set(machine, { running, contents, summary });
+    if (summary === last?.summary && contents === last.contents) return;
+    this.#lastReadings.set(machine, { running, contents, summary });
     const store = contents && { values: contents.values, keyCount: contents.keyCount };
     const ineffective = contents === before ? [] : (contents?.ineffective ?? []);
     const timeoutMaxMs = 2 * electionMs(settings);
