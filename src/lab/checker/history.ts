@@ -14,9 +14,9 @@ export interface Operation<Input, Output> {
   /** When it was called. Any clock and unit, the same for the whole history. */
   readonly invokedAt: number;
   /**
-   * The time and output of the return, `at >= invokedAt`. Undefined: the outcome is unknown, so it may take effect at
-   * any time after its call, or never. `revision` is the store's revision after the operation, if the response carried
-   * it; a mutation creates a new one.
+   * The time and output of the return, with `at >= invokedAt`. Undefined if the outcome is unknown, in which case the
+   * operation may take effect at any time after its call, or never. `revision` is the store's revision after the
+   * operation, if the response included it; each mutation creates a new revision.
    */
   readonly returned:
     | { readonly at: number; readonly output: Output; readonly revision?: number | undefined }
@@ -24,8 +24,8 @@ export interface Operation<Input, Output> {
 }
 
 /**
- * The order of all calls and returns of a history. A call and a return at the same time count as overlapping: where the
- * clock cannot tell, the history gets the benefit of the doubt.
+ * The order of all calls and returns in a history. A call and a return with the same timestamp count as overlapping, so
+ * that limited clock resolution cannot cause a false violation.
  */
 export interface Timeline {
   /** Operations whose outcome is known, by time of call: indices into the history. */
@@ -84,7 +84,9 @@ export function requireKnownFields(history: readonly Operation<unknown, unknown>
   }
 }
 
-/** Calls (twice the operation's index) and returns (one more) in order of time; at equal times calls come first. */
+/**
+ * Sorts all events by time, with calls first on a tie. Operation i has the call event 2i and the return event 2i + 1.
+ */
 function orderedEvents(history: readonly Operation<unknown, unknown>[]): Int32Array {
   const times = new Float64Array(2 * history.length);
   const events: number[] = [];

@@ -7,73 +7,69 @@ import type { Operation } from "./history.ts";
 export const ILLEGAL = -1;
 
 /**
- * A sequential object whose states and operations are integers, made for one part of one history. The search calls
- * nothing else, millions of times a second.
+ * A state machine whose states and operations are integers, compiled for one part of one history. It is the search's
+ * only view of the model, and is called millions of times per second. Most methods are hints for pruning the search.
  */
 export interface Machine {
   readonly initialState: number;
   /**
-   * The state after `operation` (an index into the compiled operations) takes effect in `state` with the output that it
-   * had, or with any output when its outcome is unknown; ILLEGAL when it cannot have had that output there. Equal
-   * states are equal numbers.
+   * Applies `operation`, an index into the compiled operations, and returns the next state. Returns ILLEGAL if the
+   * recorded output is impossible in `state`. If the outcome is unknown, any output is accepted. Equal states must have
+   * equal numbers.
    */
   step(state: number, operation: number): number;
   /**
-   * Whether the operation leaves every state as it is. The search never needs to try such an operation later than
-   * possible.
+   * Whether the operation is a blind write: legal in every state, and always resulting in the same state. Returning
+   * false is always safe.
    */
   isRead(operation: number): boolean;
   /** Whether the operation is possible in every state and leads them all to the same one; false is always right. */
   isBlind(operation: number): boolean;
-  /** Whether the operation is possible in every state. Left out: only those that are blind. */
+  /** Whether the operation is legal in every state. Defaults to `isBlind`. */
   isAlwaysPossible?(operation: number): boolean;
   /**
-   * Whether the operation makes no revision where it leaves the state as it is, as etcd's deletion of an absent key
-   * does. Left out: only reads make none.
+   * Whether the operation creates no revision if it leaves the state unchanged, like deleting an absent key in etcd. By
+   * default, only reads create no revision.
    */
   mayFindNothing?(operation: number): boolean;
   /**
-   * Operations that are blind or of unknown outcome and have equal numbers do the same in every state; all different is
-   * always right.
+   * Identifies the effect of a blind write or an operation with an unknown outcome. Operations with equal numbers must
+   * be interchangeable in every state. Returning a different number for each operation is always safe.
    */
   effectOf(operation: number): number;
   /**
-   * The only state in which an operation of known outcome can take effect; -1 if there are several. With `makes` it
-   * lets the search turn back early. Left out: unknown, and -1 is always right.
+   * The only state in which a completed operation is legal, or -1 if there may be several. Together with `makes`, this
+   * lets the search backtrack early. The default is -1, which is always safe.
    */
   needs?(operation: number): number;
-  /** The only other state that the operation can lead to; -1 if there is none. Left out: no `needs` either. */
+  /** The only new state that the operation can produce, or -1 if there is none. `needs` relies on this or `growth`. */
   makes?(operation: number): number;
   /**
-   * A predicate: can all required operations still take effect from a state, judging by the state alone? True is always
-   * right. It is created once per search and called after each choice. Left out: always true.
+   * Returns a predicate that says whether all required operations could still take effect from a given state. The
+   * predicate is created once per search and called after each choice. The default always returns true, which is safe.
    */
   outlook?(times: SearchedTimes): (state: number) => boolean;
-  /**
-   * Whether all operations but reads are possible in every state, and lead to the same one in any order. Left out: no.
-   */
+  /** Whether all operations except reads are legal in every state and commute. Defaults to false. */
   readonly isCommutative?: boolean;
-  /**
-   * Where a state has parts that operations need and make alone, as a store has keys. In place of `needs` and `makes`.
-   */
+  /** Replaces `needs` and `makes` if a state has independent components, such as the keys of a store. */
   readonly facts?: StateFacts | undefined;
   /** For machines whose operations extend the state, as appends do, so that `makes` can't list their results. */
   readonly growth?: StateGrowth | undefined;
   /**
-   * A useless state: what is possible in it is possible in every state, and only blind operations lead out of it. Left
-   * out or ILLEGAL: there is none.
+   * A state that is never worth entering: any operation that is legal in it is legal in every state, and only blind
+   * writes leave it. Undefined or ILLEGAL if there is no such state.
    */
   readonly deadState?: number;
-  /** About how many bytes the states met so far hold; left out: they do not grow. */
+  /** The approximate memory used by the states created so far, in bytes. Omit it if memory use is constant. */
   bytesHeld?(): number;
-  /** The state in words. */
+  /** Formats a state for explanations. */
   describeState(state: number): string;
 }
 
-/** When operations can take effect, as places among all calls and returns. */
+/** The interval in which each operation can take effect, as positions in the sequence of all calls and returns. */
 export interface SearchedTimes {
   calledAt(operation: number): number;
-  /** When it must have taken effect; Infinity where it need not at all. */
+  /** The position by which the operation must have taken effect, or Infinity if it is optional. */
   dueAt(operation: number): number;
 }
 
@@ -82,30 +78,30 @@ export interface StateFacts {
   of(state: number): readonly number[];
   /** The facts that hold in `before` but not in `after`. */
   lost(before: number, after: number): readonly number[];
-  /** The facts that an operation of known outcome requires; a subset is always right. */
+  /** The facts that a completed operation requires. Returning a subset is always safe. */
   needs(operation: number): readonly number[];
   /** All facts that an operation may establish. */
   makes(operation: number): readonly number[];
 }
 
-/** How states grow into each other by operations that build upon them. */
+/** Describes which states are reachable through operations that extend the state, such as appends. */
 export interface StateGrowth {
-  /** Whether such operations may lead from one state to another; true is always right. */
+  /** Whether `state` may be extended to `later`. Returning true is always safe. */
   into(state: number, later: number): boolean;
-  /** The states that operations write from scratch, by `makes`, and that may grow into this one. */
+  /** The directly written states (see `makes`) that may be extended to `state`. */
   beginningsOf(state: number): readonly number[];
 }
 
 /** A part of a history that can be checked alone: a history is linearizable when all its parts are. */
 export interface Part<Input, Output> {
-  /** What the part is about, for example `key "a"`; empty when the history has only one part. */
+  /** A label such as `key "a"`. Empty if the history has only one part. */
   readonly name: string;
   readonly operations: readonly Operation<Input, Output>[];
 }
 
 /**
- * Where an operation is claimed to have taken effect; what only reads comes after what writes at the same place.
- * Undefined: it is claimed to have had no effect, which only an operation of unknown outcome may.
+ * Returns the claimed position of an operation in the linearization. Reads sort after writes at the same position.
+ * Returning undefined claims that the operation had no effect, which is allowed only if its outcome is unknown.
  */
 export type PlaceOf<Input, Output> = (operation: Operation<Input, Output>) => number | undefined;
 
@@ -117,39 +113,37 @@ export interface Model<Input, Output> {
   /** Makes the machine for one part. */
   compile(operations: readonly Operation<Input, Output>[]): Machine;
   /**
-   * An order that the outputs of one part suggest, where they do. It is checked, not believed, and saves a search when
-   * it holds. Left out: none.
+   * Optionally derives a likely order from the outputs of one part. The checker verifies the order, and skips the
+   * search if it is legal.
    */
   suggest?(operations: readonly Operation<Input, Output>[]): PlaceOf<Input, Output> | undefined;
-  /** An operation and its output in words: `get("a") -> "1"`. */
+  /** Formats an operation and its output: `get("a") -> "1"`. */
   describe(operation: Operation<Input, Output>): string;
 }
 
-/** A model written the plain way, over states of any type. `modelOf` makes a Model of it. */
+/** A simpler way to define a model, with states of any type. `modelOf` converts it to a Model. */
 export interface Specification<State, Input, Output> {
   readonly name: string;
   readonly initialState: State;
   /**
-   * The state after an operation with this output, `returned` being undefined when its outcome is unknown; undefined
-   * when no such step exists. Must not change `state`.
+   * Returns the state after the operation, or undefined if the operation is illegal in `state`. `returned` is undefined
+   * if the outcome is unknown. Must not modify `state`.
    */
   step(state: State, input: Input, returned: { readonly output: Output } | undefined): State | undefined;
-  /** Equal states have equal hashes; an integer of 32 bits. */
+  /** Returns a 32-bit integer. Equal states must have equal hashes. */
   hash(state: State): number;
   equal(left: State, right: State): boolean;
-  /** Whether the operation leaves every state as it is. */
+  /** Whether the operation never changes the state. */
   isRead(input: Input): boolean;
-  /**
-   * Whether the operation is possible in every state and leads them all to the same one. Left out: none is known to.
-   */
+  /** Whether the operation is legal in every state and always results in the same state. Defaults to false. */
   isBlind?(input: Input): boolean;
   describe(operation: Operation<Input, Output>): string;
   describeState(state: State): string;
-  /** Left out: the history is one part. */
+  /** Splits the history into independent parts. By default, the history is a single part. */
   partition?(history: readonly Operation<Input, Output>[]): readonly Part<Input, Output>[];
 }
 
-/** A Model for a specification: its states are numbered as they are met. */
+/** Builds a Model from a specification. States are numbered as the search encounters them. */
 export function modelOf<State, Input, Output>(
   specification: Specification<State, Input, Output>,
 ): Model<Input, Output> {

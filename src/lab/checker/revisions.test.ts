@@ -1,4 +1,4 @@
-// The fast path for answers with revisions: what it decides alone, and what it leaves to the search.
+// Tests the fast path for responses with revisions, and its fallback to the search.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

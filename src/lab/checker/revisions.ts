@@ -6,19 +6,19 @@ import type { Operation } from "./history.ts";
 import { ILLEGAL, type Machine, type Part } from "./model.ts";
 import type { PlacedOperation } from "./search/search.ts";
 
-/** A part whose answers contradict each other. */
+/** A part whose responses are inconsistent with their revisions. */
 export interface RevisionViolation<Input, Output> {
   readonly part: Part<Input, Output>;
   readonly machine: Machine;
-  /** What could be replayed before it. */
+  /** The operations that were replayed successfully. */
   readonly order: readonly PlacedOperation[];
   /** Index in the part of the operation that does not fit. */
   readonly blocked: number;
-  /** Why, in words, one line. */
+  /** A one-line explanation. */
   readonly reason: string;
 }
 
-/** What replaying by revision found; `undecided` parts are left to the search. */
+/** The result of replaying by revision. The `undecided` parts still need a search. */
 export interface RevisionResult<Input, Output> {
   readonly legal: readonly Pick<RevisionViolation<Input, Output>, "part" | "machine" | "order">[];
   readonly violations: readonly RevisionViolation<Input, Output>[];
@@ -31,7 +31,7 @@ const [MAKES, MAY_FIND_NOTHING, READS] = [0, 1, 2] as const;
 interface RevisedOperation {
   readonly index: number;
   readonly revision: number;
-  /** What only saw its revision comes after what may have made it. */
+  /** Orders operations with equal revisions: mutations first, then deletes that may be no-ops, then reads. */
   readonly rank: typeof MAKES | typeof MAY_FIND_NOTHING | typeof READS;
   readonly invokedAt: number;
   readonly returnedAt: number;
@@ -94,8 +94,8 @@ function revisedPart<Input, Output>(part: Part<Input, Output>, machine: Machine)
     const rank = isRead ? READS : machine.mayFindNothing?.(index) ? MAY_FIND_NOTHING : MAKES;
     operations.push({ index, revision: returned.revision, rank, invokedAt, returnedAt: returned.at });
   });
-  // Of two deletions with one revision the later one found nothing. If either can have been the first, so can the one
-  // called first.
+  // If two deletes have the same revision, the second found the key absent. Ordering them by call time is legal
+  // whenever the opposite order is.
   operations.sort(
     (left, right) => left.revision - right.revision || left.rank - right.rank || left.invokedAt - right.invokedAt,
   );
@@ -131,7 +131,7 @@ function firstLateAnswers<Input, Output>(
   return late;
 }
 
-/** Replays a part by revision. `makers`: the operations that made their revision, and did not only see it. */
+/** Replays a part in revision order. `makers` holds the operations that created a revision. */
 function replay({ part, machine, operations, hasOpenMutation }: RevisedPart<unknown, unknown>): {
   readonly order: readonly PlacedOperation[];
   readonly makers: ReadonlySet<RevisedOperation>;
@@ -154,7 +154,7 @@ function replay({ part, machine, operations, hasOpenMutation }: RevisedPart<unkn
       return { order, makers, failure: { blocked: index, reason }, steps: order.length + 1 };
     }
     if (isMaker) made = revision;
-    // What a deletion found is certain only where all that happened before it is.
+    // A delete is known to have created its revision only if no mutation has an unknown outcome.
     if (isMaker && !hasOpenMutation) makers.add(operation);
     state = after;
     order.push({ operation: index, state });

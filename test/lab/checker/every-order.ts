@@ -1,4 +1,4 @@
-// The plainest checker: it tries every order of a small history. The real one must agree with it.
+// A brute-force checker that tries every order of a small history. It is the oracle for the real checker.
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -7,13 +7,13 @@ import { checkHistory, type Model, type Operation } from "../../../src/lab/check
 export const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 const RUNS = Number(process.env["KEELSON_RUNS"] ?? 3000);
 
-/** The state after an operation that takes effect; undefined: it cannot. */
+/** Returns the state after an operation, or undefined if the operation is illegal. */
 type Step<State, Input, Output> = (
   state: State,
   operation: Operation<Input, Output>,
 ) => { readonly state: State } | undefined;
 
-/** Whether some order of the operations, those of unknown outcome at will, is legal and fits the times. */
+/** Whether any legal order respects real time. Operations with an unknown outcome may be omitted. */
 function someOrder<State, Input, Output>(
   state: State,
   left: readonly Operation<Input, Output>[],
@@ -28,7 +28,7 @@ function someOrder<State, Input, Output>(
   });
 }
 
-/** An order must be legal, fit the times, and hold all that returned. */
+/** Asserts that the orders are legal, respect real time, and include every completed operation. */
 function checkOrders<State, Input, Output>(
   orders: readonly (readonly Operation<Input, Output>[])[],
   history: readonly Operation<Input, Output>[],
@@ -54,7 +54,7 @@ export function compare<State, Input, Output>(options: {
   readonly input: fc.Arbitrary<{ readonly input: Input; readonly output: Output }>;
   readonly initial: State;
   readonly step: Step<State, Input, Output>;
-  /** In one history, at most. */
+  /** The maximum number of operations per history. */
   readonly operations?: number;
 }): void {
   const operation = fc.record({

@@ -1,5 +1,4 @@
-// Histories in every format that the checker reads: what they mean, which verdict they get, and how malformed ones are
-// told.
+// Tests every history format that the checker reads: interpretation, verdicts, and errors for malformed input.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

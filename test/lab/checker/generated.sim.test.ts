@@ -1,5 +1,5 @@
-// Histories whose verdict is known because of how they were made, malformed ones by chance, and the models against
-// trying every order.
+// Tests the checker with generated histories whose verdict is known by construction, with random malformed input, and
+// against a brute-force checker.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

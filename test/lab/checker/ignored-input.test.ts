@@ -1,5 +1,5 @@
-// A verdict never rests on input that was silently ignored: misspelt, extra and repeated fields, and values that no
-// model reads.
+// Tests that the checker never ignores input silently: misspelt, extra and duplicate fields, and values that no model
+// reads.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -55,7 +55,7 @@ const FORMATS = [
   { name: "a trace", records: traced, write: trace, firstLine: 2 },
 ];
 
-/** Typing errors, and a name that resembles none. */
+/** Returns typos of a field name, plus a name that resembles no field. */
 const misspellings = (name: string): readonly string[] => [name.toUpperCase(), `${name}s`, `_${name}`, "other"];
 
 const renamed = (record: Fields, { from, to }: { readonly from: string; readonly to: string }): Fields =>
@@ -75,8 +75,7 @@ for (const { name, records, write, firstLine } of FORMATS) {
           const found = verdict(text);
           if (/^\d+: /.test(found)) continue;
           assert.notDeepEqual(warnings(text), [], text);
-          // Nothing but the warning can show that every key has a foreign name, or that a trace's line has a foreign
-          // type.
+          // If every key field, or a trace line's type field, has an unrelated name, the checker can only warn.
           const isUndetectable = (from === "key" && to === "other") || (from === "type" && write === trace);
           if (!isUndetectable) assert.equal(found, right, text);
         }
@@ -161,7 +160,7 @@ test("a field that stands beside return and output elsewhere is no misspelling o
   const text = jsonLines(history.map((record) => ({ ...record, node: "n1" })));
   assert.equal(verdict(text), "linearizable register 4");
   assert.deepEqual(warnings(text), ['1: ignoring the unknown field "node"']);
-  // The result of a write clears nothing: a write needs no output.
+  // The write's "result" field does not clear the suspicion, because the write has no "output".
   const results = [{ ...WRITE, result: "ok" }, renamed(READ, { from: "output", to: "result" })];
   assert.match(verdict(jsonLines(results)), /^2: unknown field "result", and no "output"/);
 });

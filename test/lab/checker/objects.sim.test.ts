@@ -1,5 +1,5 @@
-// Counters, sets, queues and locks that know their owner: against every order on small histories, and on long ones made
-// from true objects.
+// Tests the counter, set, queue and owner-aware mutex models: against brute force on small histories, and on long
+// histories generated from correct implementations.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -78,7 +78,7 @@ test("a set that only grows: the verdict is that of trying every order", () => c
 test("a set with removals: the verdict is that of trying every order", () => compareSets("add", "remove", "contains"));
 
 function compareQueues(isOrdered: boolean): void {
-  // All that the queue may hold: it is unknown what an unordered one gave to a dequeue that never returned.
+  // The state lists all possible contents, because a dequeue that never returned may have removed any unordered value.
   compare<readonly (readonly CellValue[])[], QueueInput, QueueOutput>({
     model: queueModel({ isOrdered }),
     input: fc.oneof(

@@ -36,7 +36,7 @@ test("ids of 64 bits are different values", () => {
   assert.equal(verdict(history("7205759403792793602")), "not-linearizable register 2");
 });
 
-/** Two clients' files, one after the other: the second one's read comes between the first one's writes. */
+/** Concatenates the histories of two clients. The second client's read happened between the first client's writes. */
 function joined(stamp: (index: number) => string, seen = 1): string {
   const event = (index: number, words: string) => `{${stamp(index)} ${words}}`;
   return lines(
@@ -54,7 +54,7 @@ test("files of several clients are joined by :index, or by :time", () => {
     (index) => `:index ${index} :time ${100 * index}`,
     (index) => `:index ${index}`,
     (index) => `:time ${100 * index}`,
-    // Each file counts on its own: the times decide.
+    // Each file has its own indices, so the timestamps determine the order.
     (index) => `:index ${index % 2} :time ${100 * index}`,
     (index) => `:time 17123456780000000${10 + index}`,
   ];

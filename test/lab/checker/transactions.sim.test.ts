@@ -1,5 +1,5 @@
-// Transactions: against every order on small histories, and on long ones whose verdict is known because of how they
-// were made.
+// Tests the transactions model: against brute force on small histories, and on long histories whose verdict is known by
+// construction.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -18,7 +18,7 @@ import { compare } from "./every-order.ts";
 
 type Store = Readonly<Record<string, CellValue>>;
 
-/** The store after a transaction, step by step; undefined: it cannot take effect. */
+/** Applies a transaction's steps to the store. Returns undefined if the transaction is illegal. */
 function applied(
   store: Store,
   { input, returned }: Operation<TransactionInput, TransactionOutput>,
@@ -122,7 +122,7 @@ for (const kind of ["append", "write"] as const) {
   });
 }
 
-/** Its reads see values that were never written. */
+/** Changes a transaction's reads to return a value that was never written. */
 function withWrongReads(
   operation: Operation<TransactionInput, TransactionOutput>,
 ): Operation<TransactionInput, TransactionOutput> {

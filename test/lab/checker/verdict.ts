@@ -1,6 +1,6 @@
 import { checkRecorded, type RecordedCheckOptions, readHistory } from "../../../src/lab/checker/index.ts";
 
-/** The verdict on a history's text in short, or what is malformed with its line. */
+/** Checks a history text. Returns "verdict model operations", or "line: reason" if the text is malformed. */
 export function verdict(text: string, options: RecordedCheckOptions = {}): string {
   const read = readHistory(text);
   if (read.kind === "malformed") return `${read.line}: ${read.reason}`;

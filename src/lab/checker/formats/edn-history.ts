@@ -1,5 +1,5 @@
-// Histories as EDN: a vector or list of operation maps, or one map after another; records like #jepsen.history.Op{...}
-// are maps, too.
+// Parses EDN histories: a vector or list of operation maps, or a sequence of top-level maps. Records such as
+// #jepsen.history.Op{...} are treated as maps.
 
 import type { CellValue } from "../models/cell-value.ts";
 import { EdnReader, type EdnValue } from "./edn.ts";
@@ -56,8 +56,8 @@ function* eventsOf(value: EdnValue, { line, skipped }: Place): Generator<History
 type Fields = ReadonlyMap<string, EdnValue>;
 
 /**
- * A map's fields by name. A namespace is dropped (`:op/type` is `:type`) unless the name is taken: `:error/type` beside
- * `:type` stays a field of its own. A key that is not a keyword is named by its text in quotes.
+ * Returns a map's fields by name. Namespaces are dropped (`:op/type` becomes `:type`) unless the name is taken, so
+ * `:error/type` stays separate if `:type` exists too. A key that is not a keyword is named by its quoted text.
  */
 function fieldsOf({ entries, line }: EdnValue & { readonly kind: "map" }): Fields {
   const written = new Map<string, EdnValue>();
@@ -83,7 +83,7 @@ function withoutNamespace(keyword: string): string {
   return keyword.slice(Math.max(keyword.lastIndexOf("/"), 0) + 1);
 }
 
-/** An event written as [process type f value], as old histories have it; what follows says why it failed. */
+/** Parses the old event format [process type f value]. An optional fifth item is the reason for a failure. */
 function rowOf(items: readonly EdnValue[], { line, skipped }: Place): Fields | undefined {
   const [process, type, f, value, reason] = items;
   if (type?.kind !== "keyword" || !TYPES.has(type.name) || process === undefined || f === undefined) return undefined;
@@ -97,7 +97,8 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
   const process = fields.get("process");
   const type = eventType(fields.get("type"));
   const hasNoProcess = process === undefined || process.kind === "nil";
-  // Clients are numbers; a keyword is the nemesis or another helper of the test. An :info without a process is a note.
+  // Client processes are numbers; a keyword denotes the nemesis or another test helper. An :info event without a
+  // process is only an annotation.
   if (hasNoProcess && type === "info") return undefined;
   if (process !== undefined && (process.kind === "keyword" || describeEdn(process) === "nemesis")) {
     if (type === "invoke") skipHelper(skipped, { process: describeEdn(process), line });
@@ -142,14 +143,14 @@ function wrongType(value: EdnValue | undefined, line: number): HistoryFormatErro
   return new HistoryFormatError(line, `${found}; allowed: :invoke, :ok, :fail, :info`);
 }
 
-/** The name of an operation. Elle's histories name no transaction. */
+/** Returns the name of an operation. Transactions in Elle's histories have no :f field. */
 function nameOf(f: EdnValue | undefined, value: CellValue): string | undefined {
   if (f === undefined) return isStepList(value) ? "txn" : undefined;
   if (f.kind === "keyword") return withoutNamespace(f.name);
   return f.kind === "string" ? f.value : undefined;
 }
 
-/** An EDN value as a value of a model: keywords keep their colon, maps and sets become sorted lists. */
+/** Converts an EDN value to a model value. Keywords keep their colon, and maps and sets become sorted lists. */
 export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
   if (value === undefined) return undefined;
   switch (value.kind) {

@@ -16,13 +16,13 @@ export type EdnValue =
   | { readonly kind: "vector" | "list" | "set"; readonly items: readonly EdnValue[]; readonly line: number }
   | { readonly kind: "map"; readonly entries: readonly (readonly [EdnValue, EdnValue])[]; readonly line: number };
 
-/** Values nest at most so deep, so that no file can exhaust the stack. */
+/** The maximum nesting depth, which prevents a stack overflow. */
 const DEPTH_MAX = 200;
 
-/** Tokens remembered by a reader: names and small numbers come again and again, times do not. */
+/** The size limit of the token cache. Names and small numbers recur often, but timestamps are unique. */
 const KNOWN_MAX = 10_000;
 
-/** What separates values, and what else ends a token; by character code, for the characters of ASCII. */
+/** Character classes for the ASCII lookup table below: whitespace, and other delimiters that end a token. */
 const [SEPARATES, ENDS] = [1, 2];
 const MEANING = Uint8Array.from({ length: 128 }, (_, code) => {
   const char = String.fromCharCode(code);
@@ -33,7 +33,7 @@ const INTEGER = /^[+-]?\d+N?$/;
 const FLOAT = /^[+-]?\d+(\.\d*)?([eE][+-]?\d+)?M?$/;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", r: "\r", b: "\b", f: "\f", '"': '"', "\\": "\\" };
 
-/** Reads the values of a text one after another. Every method throws HistoryFormatError at what is no EDN. */
+/** Reads consecutive values from a text. Throws HistoryFormatError for invalid EDN. */
 export class EdnReader {
   readonly #text: string;
   #at = 0;
@@ -54,7 +54,7 @@ export class EdnReader {
     return { value: this.#value(), line };
   }
 
-  /** Passes whitespace, comments and discarded values; false at the end. */
+  /** Skips whitespace, comments and discarded values. Returns false at the end of the text. */
   #skip(): boolean {
     while (this.#at < this.#text.length) {
       const char = this.#text[this.#at] ?? "";
@@ -149,7 +149,7 @@ export class EdnReader {
     return { kind: "map", entries, line };
   }
 
-  /** The values up to the bracket that closes the one here. */
+  /** Reads the values between the current opening bracket and its closing bracket. */
   #items(): EdnValue[] {
     const [opening, line] = [this.#text[this.#at] ?? "", this.#line];
     const closing = CLOSING[opening];
@@ -185,7 +185,9 @@ export class EdnReader {
     throw new HistoryFormatError(line, "a string is never closed");
   }
 
-  /** The escape whose letter is at `at`, and its length after the backslash. Unknown ones stand for themselves. */
+  /**
+   * Decodes the escape whose letter is at `at`. The length excludes the backslash. An unknown escape yields its letter.
+   */
   #escape(at: number): { readonly text: string; readonly length: number } {
     const letter = this.#text[at] ?? "";
     if (letter === "u") {
@@ -196,7 +198,7 @@ export class EdnReader {
     return { text: ESCAPES[letter] ?? letter, length: letter === "" ? 0 : 1 };
   }
 
-  /** What begins with "#": a set, a regular expression, a special number, or a tag that is read over. */
+  /** Reads a form that starts with "#": a set, a regular expression, a special number, or a tag, which is skipped. */
   #dispatch(): EdnValue {
     this.#at += 1;
     const char = this.#text[this.#at] ?? "";
@@ -229,7 +231,7 @@ export class EdnReader {
     return this.#text.slice(begin, this.#at);
   }
 
-  /** The value of a token, which is the same object each time. */
+  /** Returns the value of a token, from the cache if possible. */
   #plain(token: string): EdnValue {
     const known = this.#known.get(token);
     if (known !== undefined) return known;

@@ -9,9 +9,9 @@ import { clockOf, compareTimes, type Time } from "./times.ts";
 export type Stamp = Pick<HistoryEvent, "index" | "time" | "line">;
 
 /**
- * When each event happened, as numbers; undefined: in the order of the file. Indices come first, because clocks of
- * several machines differ by a little. Throws HistoryFormatError when the order of the file is wrong and nothing says
- * the right one.
+ * Returns a logical time for each event, or undefined if the events are already in order. Indices take precedence over
+ * timestamps, because the clocks of different machines are slightly skewed. Throws HistoryFormatError if the events are
+ * out of order and lack the fields needed to sort them.
  */
 export function clockOfEvents(stamps: readonly Stamp[]): readonly number[] | undefined {
   const indices = stamps.map(({ index }) => index).filter((index) => index !== undefined);
@@ -29,7 +29,7 @@ export function clockOfEvents(stamps: readonly Stamp[]): readonly number[] | und
   return undefined;
 }
 
-/** Where a list first goes down. */
+/** Returns the index of the first item that is smaller than its predecessor. */
 function firstDescent<T>(list: readonly T[], compare: (left: T, right: T) => number): number | undefined {
   const found = list.findIndex((item, place) => place > 0 && compare(item, list[place - 1] ?? item) < 0);
   return found === -1 ? undefined : found;

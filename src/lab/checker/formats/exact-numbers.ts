@@ -4,16 +4,16 @@ import { parseJsonInput } from "../../../base/index.ts";
 /** A double holds every decimal number of up to this many digits. */
 const EXACT_DIGITS = 15;
 
-/** The number that a text of digits says; the text itself where a double cannot hold it. */
+/** Parses a decimal number. Returns the text unchanged if a double cannot represent it exactly. */
 export function exactNumber(text: string): number | string {
   const number = Number(text);
   const digits = text.replace(/[eE].*$/, "").replaceAll(/\D/g, "").length;
   return Number.isFinite(number) && (digits <= EXACT_DIGITS || String(number) === text) ? number : text;
 }
 
-/** Parses JSON as JSON.parse does, but for such numbers. Throws JsonError. */
+/** Like JSON.parse, but keeps numbers that would be rounded as text. Throws JsonError. */
 export function parseExactJson(text: string): unknown {
-  // The reviver costs several times the parsing, and few texts have a number that needs it.
+  // A reviver makes parsing several times slower, so it is used only if the text contains a long number.
   return parseJsonInput(text, /[\d.]{16}/.test(text) ? exactValue : undefined);
 }
 

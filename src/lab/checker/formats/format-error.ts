@@ -1,11 +1,11 @@
 // The error for a malformed history, with its line.
 
-/** A history that does not follow its format. Caught by `readHistory`, which gives it back as a value. */
+/** A history is malformed. `readHistory` catches this error and returns it as a result. */
 export class HistoryFormatError extends Error {
   override readonly name = "HistoryFormatError";
-  /** Line of the file, from 1. */
+  /** The 1-based line number. */
   readonly line: number;
-  /** What is wrong, in words, one line. */
+  /** A one-line description of the problem. */
   readonly reason: string;
 
   constructor(line: number, reason: string) {
@@ -14,13 +14,13 @@ export class HistoryFormatError extends Error {
     this.reason = reason;
   }
 
-  /** The error for a record that gives a field two values. `field` is written as its format does. */
+  /** The error for a record that gives a field two values. `field` is spelled in the syntax of the file format. */
   static repeatedField(line: number, field: string): HistoryFormatError {
     return new HistoryFormatError(line, `field ${field} occurs twice with different values: remove one`);
   }
 }
 
-/** A text of a file as it is shown in a reason: one line, cut when long. */
+/** Quotes input text on one line for an error message, and truncates it if it is long. */
 export function excerpt(text: string): string {
   const visible = JSON.stringify(text);
   return visible.length <= 60 ? visible : `${visible.slice(0, 50)}..."`;

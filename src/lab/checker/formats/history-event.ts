@@ -1,5 +1,5 @@
-// The common form of all formats: events, each the call or the end of one operation, and the operations that they pair
-// into.
+// The representation shared by all history formats. An event is the invocation or completion of an operation, and a
+// pair of events forms a recorded operation.
 
 import type { CellValue } from "../models/cell-value.ts";
 import type { Time } from "./times.ts";
@@ -13,24 +13,23 @@ export interface HistoryEvent {
   readonly type: EventType;
   /** The operation's name as it was written, without a colon: "read", "cas", "append", ... */
   readonly name: string;
-  /** The key in a field of its own, where there is one. */
+  /** The key, if the event has a separate key field. */
   readonly key: CellValue;
   /**
-   * The argument when it begins, the result when it ends; null where the format says nil, undefined where it says
-   * nothing.
+   * The argument of an invocation, or the result of a completion. Null represents nil, and undefined a missing value.
    */
   readonly value: CellValue;
-  /** Revision of the store that the answer carried, where it did. */
+  /** The store revision in the response, if any. */
   readonly revision: number | undefined;
-  /** When it happened; undefined: only its place in the file is known. */
+  /** The timestamp, or undefined if only the event's position in the file is known. */
   readonly time: Time | undefined;
-  /** Its place in the history, where the file says it. */
+  /** The event's position in the history, if the file specifies it. */
   readonly index?: number | undefined;
-  /** Line of the file, from 1. */
+  /** The 1-based line number. */
   readonly line: number;
 }
 
-/** One operation of a history as it was recorded, before a model gives it a meaning. */
+/** An operation as it was recorded, before a model interprets it. */
 export interface RecordedOperation {
   readonly process: string;
   readonly name: string;
@@ -44,7 +43,7 @@ export interface RecordedOperation {
   /** Undefined if the outcome is unknown. */
   readonly returnedAt: number | undefined;
   readonly revision: number | undefined;
-  /** Lines of the file where it begins and ends. */
+  /** The line numbers of the invocation and the completion. */
   readonly line: number;
   readonly returnLine: number | undefined;
 }

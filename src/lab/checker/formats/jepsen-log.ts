@@ -1,4 +1,4 @@
-// Jepsen's logs and its history.txt: one line for each event among lines of other loggers, which are passed over.
+// Parses Jepsen's logs and history.txt, which have one line per event. Lines from other loggers are skipped.
 //   INFO  jepsen.util - 0	:invoke	:cas	[3 4]
 //   INFO [2026-03-01 12:00:00,123] jepsen worker 0 - jepsen.util 0	:invoke	:cas	[3 4]
 //   2026-03-01 12:00:00,123{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:info	:cas	[3 4]	:timed-out
@@ -11,11 +11,11 @@ import type { EventType, HistoryEvent } from "./history-event.ts";
 import { linesOf } from "./lines.ts";
 import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
 
-/** A logger's name and what it says; then a process and a keyword make it an event. */
+/** Matches a logger name and its message. The message is an event if it starts with a process and a keyword. */
 const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<said>.*)$/;
 const EVENT = /^(?<process>-?\d+|:[\w.-]+)\s+:(?<type>[\w-]+)(?:\s+(?<rest>.*))?$/;
 const REST = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
-/** An event in all but the logger, the kind of process, or the colon of its type. */
+/** Matches a line that resembles an event, but has the wrong logger, an invalid process, or a type without a colon. */
 const ALMOST_EVENT = /(?:^|\s)(?:\w[\w-]*\s+:|\d+\s+)(?:invoke|ok|fail|info)\s+:\w/;
 
 /** Whether a line is an event. `bare` lines have no logger prefix, as in history.txt. */
@@ -74,8 +74,8 @@ function operationOf(rest: string, event: LoggedEvent): Pick<HistoryEvent, "name
 }
 
 /**
- * The first value. What follows it may say why an operation failed: then that is the value of a failure. Fields after
- * it, as in ":hint 3", are no reason.
+ * Returns the first value in `text`. For a failed operation, a single additional value is the failure reason and is
+ * returned instead. Trailing fields such as ":hint 3" are not treated as a reason.
  */
 function loggedValue(text: string, { type, line, skipped }: LoggedEvent): CellValue {
   const reader = new EdnReader(text, { firstLine: line });

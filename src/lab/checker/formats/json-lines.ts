@@ -1,5 +1,5 @@
-// Our own format: JSON lines, each a whole operation with the times of its call and return, or each one event of an
-// operation.
+// Parses Keelson's JSON Lines history format. Either every line is a complete operation with its call and return times,
+// or every line is a single event:
 //   {"process":"a","f":"put","key":"k","value":"1","call":0,"return":1.5}
 //   {"process":"a","type":"invoke","f":"read"}
 
@@ -19,7 +19,7 @@ const OUTCOMES: readonly RecordedOperation["outcome"][] = ["ok", "fail", "unknow
 const OPERATION_FIELDS = ["process", "f", "key", "value", "call", "return", "outcome", "output", "revision"];
 const UNSUCCESSFUL_OPERATION_FIELDS = [...OPERATION_FIELDS, ...CAUSE_FIELDS];
 
-/** The operations of our own format, without those of a process "nemesis". Throws HistoryFormatError. */
+/** Reads the operations of a JSON Lines history, skipping the "nemesis" process. Throws HistoryFormatError. */
 export function readOwnOperations(lines: Iterable<JsonLine>, skipped: SkippedInput): readonly RecordedOperation[] {
   const [first] = clientsOf(lines);
   if (first === undefined) return [];
@@ -28,7 +28,7 @@ export function readOwnOperations(lines: Iterable<JsonLine>, skipped: SkippedInp
   return operations.every(hasNumbers) ? operations : withRanks(operations);
 }
 
-/** An operation whose times may need more digits than a number has. */
+/** An operation whose timestamps may exceed the precision of a double. */
 interface TimedOperation extends Omit<RecordedOperation, "invokedAt" | "returnedAt"> {
   readonly invokedAt: Time;
   readonly returnedAt: Time | undefined;
@@ -47,7 +47,7 @@ function withRanks(operations: readonly TimedOperation[]): readonly RecordedOper
   }));
 }
 
-/** The lines of clients, which are all events or all whole operations. */
+/** Yields the lines of client processes. Throws if events and complete operations are mixed. */
 function* clientsOf(lines: Iterable<JsonLine>): Generator<JsonLine> {
   let first: JsonLine | undefined;
   for (const each of lines) {
@@ -105,7 +105,7 @@ function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOp
   };
 }
 
-/** What the format expects of a whole operation. */
+/** Returns the known and the required fields of a line that describes a complete operation. */
 function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names"> {
   const needs = needsOf(fields["f"], valueIn(fields, "value"));
   const outcome = fields["outcome"] ?? undefined;
@@ -120,8 +120,8 @@ function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names
 }
 
 /**
- * An operation of unknown outcome has no answer. If the line has one and doesn't state the outcome, its `return` was
- * forgotten.
+ * Handles response fields on an operation with an unknown outcome. If the line explicitly states that outcome, they are
+ * ignored with a warning. Otherwise the author probably forgot `return`, so this throws.
  */
 function skipAnswer({ fields, line }: JsonLine, { warnings }: SkippedInput): void {
   const field = ["output", "revision"].find((name) => (fields[name] ?? undefined) !== undefined);
@@ -141,7 +141,7 @@ function commonFields(
 ): Pick<RecordedOperation, "process" | "name" | "key" | "revision"> {
   const { process } = fields;
   const value = valueIn(fields, "value");
-  // Elle's histories name no transaction.
+  // Transactions in Elle's histories have no "f" field.
   const f = fields["f"] ?? (isStepList(value) ? "txn" : undefined);
   if (typeof process !== "string" && typeof process !== "number") {
     throw new HistoryFormatError(line, '"process" is missing or neither a string nor a number');
@@ -171,7 +171,7 @@ function valueIn(fields: JsonFields, name: string): CellValue {
   return Object.hasOwn(fields, name) ? cellValueOfJson(fields[name]) : undefined;
 }
 
-/** A JSON value as a value of a model; objects become lists of pairs in order of their keys. */
+/** Converts a JSON value to a model value. Objects become lists of pairs, sorted by key. */
 export function cellValueOfJson(value: unknown): CellValue {
   if (value === null || typeof value === "string" || typeof value === "number" || typeof value === "boolean") {
     return value;
@@ -179,7 +179,7 @@ export function cellValueOfJson(value: unknown): CellValue {
   if (Array.isArray(value)) return value.map(cellValueOfJson);
   if (typeof value !== "object") return undefined;
   const pairs = Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
-  // A callback would triple the frames on the stack, which then overflows below the limit of depth.
+  // Using `map` here would triple the stack frames per level, and overflow the stack within the allowed nesting depth.
   for (const pair of pairs) pair[1] = cellValueOfJson(pair[1]);
   return pairs;
 }

@@ -1,4 +1,4 @@
-// The JSON objects of a text with their lines: one per line, or all in one array.
+// Parses JSON objects and records their line numbers. The input is either one object per line or a single array.
 
 import { JsonError } from "../../../base/index.ts";
 import { parseExactJson } from "./exact-numbers.ts";
@@ -14,7 +14,7 @@ export interface JsonLine {
   readonly line: number;
 }
 
-/** Strings and punctuation: all that the structure of valid JSON depends on. */
+/** Matches strings and punctuation, the only tokens that determine the structure of valid JSON. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g;
 
 /**
@@ -59,7 +59,7 @@ function objectOf(
   { text, line, what }: { readonly text: string; readonly line: number; readonly what: string },
 ): JsonLine {
   if (!isFields(value)) throw new HistoryFormatError(line, `${what} is not a JSON object`);
-  // Each name ends with a quote and a colon, so most objects need no second look.
+  // Every field name ends with a quote and a colon, so counting those rules out duplicate fields in most objects.
   const repeated =
     (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
   if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, excerpt(repeated));

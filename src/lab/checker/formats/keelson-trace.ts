@@ -1,4 +1,4 @@
-// The client operations of a trace of ours: its client-invoke and client-return events. See
+// Extracts a history from the client-invoke and client-return events of a Keelson trace. See
 // docs/reference/trace-format.md.
 
 import { excerpt, HistoryFormatError } from "./format-error.ts";
@@ -14,7 +14,7 @@ const RETURN_FIELDS = [...CALL_FIELDS, "outcome", "revision", "replica", "detail
 const NO_CALLS =
   "the trace has the messages of apps, but no client operations to check; open it with `keelson trace view`";
 
-/** Whether JSON lines are a trace: the first one says so. */
+/** Whether the first JSON line identifies the file as a Keelson trace. */
 export function isTrace(first: JsonLine): boolean {
   return first.fields["format"] === "keelson-trace";
 }
@@ -86,7 +86,7 @@ function endOf({ outcome }: JsonFields, line: number): HistoryEvent["type"] {
 }
 
 function resultOf({ value, revision }: JsonFields, name: string): Pick<HistoryEvent, "value" | "revision"> {
-  // The simulator's word for a cas that found another value; histories have false.
+  // The simulator reports a failed comparison as "refused", whereas histories use false.
   const isRefusedCas = name === "cas" && value === "refused";
   return {
     value: isRefusedCas ? false : cellValueOfJson(value),

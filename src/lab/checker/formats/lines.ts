@@ -1,6 +1,6 @@
 // An iterator over the lines of a text, so that a long history is never held as a list of lines.
 
-/** The lines of a text without what ends them, "\n" or "\r\n". */
+/** Yields the lines of a text without their "\n" or "\r\n" terminators. */
 export function* linesOf(text: string): Generator<string> {
   let begin = 0;
   while (begin <= text.length) {

@@ -6,7 +6,7 @@ import type { EventType } from "./history-event.ts";
 import { hasReadStep } from "./steps.ts";
 import type { RecordFields } from "./unknown-fields.ts";
 
-/** Jepsen's fields for the cause of a failure or a crash. The outcome says all that a verdict needs. */
+/** Jepsen's fields for the cause of a failure or crash. The checker ignores them, because only the outcome matters. */
 export const CAUSE_FIELDS = ["error", "exception"];
 
 const EVENT_FIELDS = ["process", "type", "f", "key", "value", "revision", "time", "index"];
@@ -22,11 +22,11 @@ const WITH_RESULT: ReadonlySet<Verb | undefined> = new Set<Verb>(["read", "cas",
 export interface Needs {
   readonly argument: boolean;
   readonly result: boolean;
-  /** Whether it needs a key in a history with keys. A transaction has them in its steps. */
+  /** Whether the operation requires a key if the history uses keys. A transaction's keys are in its steps instead. */
   readonly key: boolean;
 }
 
-/** What the operation of this name and value needs; an unknown operation is refused later. */
+/** Returns the parts that an operation requires. Unknown operations are rejected later. */
 export function needsOf(name: unknown, value: CellValue): Needs {
   const verb = verbOf(typeof name === "string" ? name : "", value);
   return {
@@ -36,7 +36,7 @@ export function needsOf(name: unknown, value: CellValue): Needs {
   };
 }
 
-/** What JSON and EDN expect of an event, whose `value` is the argument of a call and the result of a return. */
+/** Returns the known and the required fields of a JSON or EDN event. `value` holds the argument or the result. */
 export function eventFields(type: EventType | undefined, needs: Needs): Omit<RecordFields, "line" | "names"> {
   const needsValue = (type === "invoke" && needs.argument) || (type === "ok" && needs.result);
   return {

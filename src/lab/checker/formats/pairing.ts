@@ -10,10 +10,12 @@ import { clockOf } from "./times.ts";
 const TIMEOUTS: ReadonlySet<CellValue> = new Set([":timed-out", ":timeout"]);
 
 /**
- * The operations of a history, by call. A process whose operation ended in "info" has crashed; when its name is used
- * again, that is a new process, and the old operation stays open. The clock is the order of the events; `byTime`: it is
- * their times. Throws HistoryFormatError for a second call while one is open, for an end that fits no call, and when
- * the events have no order.
+ * Pairs invocations with completions, and returns the operations in invocation order. An "info" completion means that
+ * the process crashed: its operation stays open, and a later use of its name denotes a new process. Operation times
+ * come from the order of the events, or from their timestamps if `byTime` is set.
+ *
+ * Throws HistoryFormatError if a process has two pending operations, a completion matches no invocation, or the events
+ * cannot be ordered.
  */
 export function pairEvents(
   events: Iterable<HistoryEvent>,
@@ -42,7 +44,7 @@ export function pairEvents(
   return clock === undefined ? paired : withClock(paired, clock);
 }
 
-/** Operations whose times are places in the file, with the times that a clock says. */
+/** Replaces the file positions that serve as operation times with the corresponding values of `clock`. */
 function withClock(operations: readonly RecordedOperation[], clock: readonly number[]): readonly RecordedOperation[] {
   const latest = new Map<string, RecordedOperation>();
   return operations.map((operation) => {

@@ -24,18 +24,18 @@ export interface RecordedHistory {
   readonly warnings?: readonly HistoryWarning[];
 }
 
-/** What is wrong with a history's text, and in which of its lines (from 1). */
+/** A parse error and its 1-based line number. */
 export interface MalformedHistory {
   readonly line: number;
   readonly reason: string;
 }
 
-/** A history, or why there is none. */
+/** A parsed history, or a parse error. */
 export type ReadHistoryResult =
   | { readonly kind: "history"; readonly history: RecordedHistory }
   | ({ readonly kind: "malformed" } & MalformedHistory);
 
-/** Reads the text of a history, whose format shows in its first lines. Never throws. */
+/** Parses a history, detecting the format from its first lines. Malformed input is returned, not thrown. */
 export function readHistory(text: string): ReadHistoryResult {
   return catchMalformed(() => readAnyFormat(plainText(text)));
 }
@@ -59,7 +59,7 @@ function catchMalformed(read: () => RecordedHistory): ReadHistoryResult {
   }
 }
 
-/** A text without a byte order mark, without the colours of a console, and with no line that ends in a lone CR. */
+/** Removes a byte order mark and ANSI escape sequences, and converts bare CR line endings to LF. */
 function plainText(text: string): string {
   const unmarked = text.startsWith("\uFEFF") ? text.slice(1) : text;
   const [first = "", ...others] = unmarked.replaceAll(/\r(?![\r\n])/g, "\n").split("\u001B");
@@ -115,7 +115,7 @@ function formatOf(text: string): Exclude<HistoryFormat, "trace"> {
   throw unknownFormat(text);
 }
 
-/** The error for a text that doesn't begin like a history. One may follow a title, a comment or a program's output. */
+/** The error for an unrecognized format. If a history follows other text, such as a title, it points to that text. */
 function unknownFormat(text: string): HistoryFormatError {
   let line = 0;
   let first: { readonly line: number; readonly content: string } | undefined;
@@ -133,8 +133,8 @@ function unknownFormat(text: string): HistoryFormatError {
 }
 
 /**
- * Whether some line is an event that a logger of Jepsen wrote. Anything may come before it, even "[main] INFO", but
- * never a "{".
+ * Whether any line is an event written by a Jepsen logger. The line may have any prefix, even "[main] INFO", unless it
+ * starts with "{" like an EDN map or a JSON object.
  */
 function isLogged(text: string): boolean {
   for (let at = text.indexOf("jepsen."); at !== -1; at = text.indexOf("jepsen.", at)) {
@@ -147,7 +147,7 @@ function isLogged(text: string): boolean {
   return false;
 }
 
-/** The lines that are neither blank nor a comment, without what indents them. */
+/** Yields the lines that are neither blank nor comments, without indentation. */
 function* contentLines(text: string): Generator<string> {
   for (const line of linesOf(text)) if (isContent(line)) yield line.trimStart();
 }

@@ -9,7 +9,7 @@ export interface SkippedInput {
   readonly warnings: Warnings;
 }
 
-/** Reports a call of a process that is skipped because it has a name, as the helpers of a Jepsen test do. */
+/** Warns that a call is skipped because its process is a keyword, which Jepsen uses for test helpers. */
 export function skipHelper({ warnings }: SkippedInput, { process, line }: { process: string; line: number }): void {
   if (/^:?nemesis$/.test(process)) return;
   warnings.add("helper", line, () => `ignoring a call of process ${process}: give clients numbers, not keywords`);

@@ -1,5 +1,5 @@
-// Times as files write them. Go's UnixNano needs 61 bits, a double has 53: what does not fit exactly stays a text and
-// is compared as one.
+// Parses and compares timestamps without losing precision. Go's UnixNano needs 61 bits but a double has only 53, so
+// timestamps that do not fit are kept as strings and compared exactly.
 
 import { exactNumber } from "./exact-numbers.ts";
 
@@ -12,8 +12,8 @@ const DECIMAL = /^(?<sign>-?)(?<whole>\d+)(?:\.(?<fraction>\d+))?(?:[eE](?<expon
 const EXPONENT_MAX = 400;
 
 /**
- * The time that a JSON or EDN value says, if it is one. A text of digits is a time, too: 64-bit integers are often
- * written so.
+ * Converts a JSON or EDN value to a timestamp, or returns undefined. Numeric strings are accepted, because 64-bit
+ * integers are often encoded as strings.
  */
 export function timeOf(value: unknown): Time | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? value : undefined;
@@ -32,7 +32,7 @@ export function compareTimes(left: Time, right: Time): number {
   return exact === 0n ? 0 : exact < 0n ? -1 : 1;
 }
 
-/** Numbers in the same order: the times themselves, or their ranks where one of them is a text. */
+/** Maps timestamps to numbers with the same order. Returns their ranks if any timestamp is a string. */
 export function clockOf(times: readonly Time[]): readonly number[] {
   if (times.every((time) => typeof time === "number")) return times;
   const sorted = Array.from(times.keys()).sort((left, right) => compareTimes(times[left] ?? 0, times[right] ?? 0));

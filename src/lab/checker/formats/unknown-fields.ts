@@ -1,12 +1,13 @@
-// Unknown fields of a history's records: harmless notes, or misspellings that would change the verdict.
+// Distinguishes harmless unknown fields in a history from misspellings that would change the verdict.
 //
-// Most fields may be left out, and their absence has a meaning. Without `return` an operation may never have happened,
-// so a history whose author wrote `end` passes whatever it says. Without `output` a read returned nil, so a correct
-// read with `result` fails.
+// Most fields are optional, and their absence has a meaning. Without `return`, an operation may never have happened, so
+// a history that uses `end` instead always passes. Without `output`, a read returned nil, so a correct read that uses
+// `result` fails.
 //
-// An unknown field is therefore a suspect when it stands beside a missing field that the record's meaning depends on,
-// or whose name it resembles. It is cleared if some record has both: `node` beside `return` on line 1 is not the return
-// of line 2. A suspect that is never cleared makes the history malformed. All other unknown fields share one warning.
+// An unknown field is therefore suspect if its record lacks a field that matters or that has a similar name. The
+// suspicion is cleared if any record has both fields: if line 1 has `node` and `return`, then `node` is not a
+// misspelling of `return` on line 2. A suspect that is never cleared makes the history malformed. All other unknown
+// fields share one warning.
 
 import { similarNames } from "../../../base/index.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
@@ -28,7 +29,7 @@ interface Suspect {
   readonly unknown: string;
   readonly missing: string;
   readonly line: number;
-  /** False: it counts only if the missing field is used elsewhere. */
+  /** If false, the suspect counts only if another record uses the missing field. */
   readonly isCertain: boolean;
 }
 
@@ -39,15 +40,15 @@ const LISTED_MAX = 8;
 export class UnknownFields {
   readonly #spell: (name: string) => string;
   readonly #firstLines = new Map<string, number>();
-  /** By pair of unknown and known name, in order of their lines. */
+  /** Keyed by the known and the unknown field name, in line order. */
   readonly #suspects = new Map<string, Suspect>();
   readonly #cleared = new Set<string>();
   readonly #used = new Set<string>();
-  /** By unknown and known name: a long history asks about the same names in every record. */
+  /** Caches name similarity by unknown and known name, because the same names recur in every record. */
   readonly #resemblances = new Map<string, Map<string, boolean>>();
   #latest: { readonly line: number; readonly names: readonly string[] } | undefined;
 
-  /** `spell` writes a name as the format does. */
+  /** `spell` formats a field name in the syntax of the file format. */
   constructor(spell: (name: string) => string = excerpt) {
     this.#spell = spell;
   }
@@ -88,7 +89,7 @@ export class UnknownFields {
     return line === undefined ? [] : [{ line, reason: `ignoring the ${this.#listed([...this.#firstLines.keys()])}` }];
   }
 
-  /** The error for the suspects of one line. A similar name is the likeliest mistake. */
+  /** Builds the error for the suspects of one line. Prefers similar names, which are the most likely typos. */
   #refusal(suspects: readonly Suspect[]): HistoryFormatError {
     const similar = suspects.filter(({ unknown, missing }) => this.#resembles(unknown, missing));
     const named = similar.length > 0 ? similar : suspects;

@@ -7,7 +7,7 @@ export interface HistoryWarning {
   readonly reason: string;
 }
 
-/** Collects one warning of each kind, however many lines give cause for it. */
+/** Keeps the first warning of each kind, and counts the others. */
 export class Warnings {
   readonly #byKind = new Map<string, { readonly first: HistoryWarning; count: number }>();
 

@@ -1,4 +1,4 @@
-// One object for each key: lifts a model of a single object to a store of many, each of which is checked alone.
+// Extends a model of a single object to a store with one object per key. Each key is checked independently.
 
 import type { Operation } from "../history.ts";
 import { type Model, type Part, partitionBy } from "../model.ts";
@@ -29,7 +29,7 @@ export function byKey<Input, Output>(model: Model<Input, Output>): Model<KeyedIn
   };
 }
 
-/** The parts that the object of one key has. */
+/** Splits the operations on one key further, using the inner model's partitioning. */
 function partsWithin<Input, Output>(
   { name, operations }: Part<KeyedInput<Input>, Output>,
   model: Model<Input, Output>,

@@ -1,14 +1,14 @@
 // The values of cells, and their text forms.
 
-/** A value that a cell can hold; undefined is the value of a cell that was never written, where the model says so. */
+/** A value of a register or key. Depending on the model, undefined represents a cell that was never written. */
 export type CellValue = string | number | boolean | null | undefined | readonly CellValue[];
 
-/** A value as the text that an append adds to. */
+/** Converts a value to the string that an append extends. */
 export function appendableText(value: CellValue): string {
   return value === undefined || value === null ? "" : String(value);
 }
 
-/** A value in words, long texts cut. */
+/** Formats a value for explanations, and truncates it if it is long. */
 export function describeValue(value: CellValue): string {
   if (value === undefined) return "nothing";
   const text = JSON.stringify(value);

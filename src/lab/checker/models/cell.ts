@@ -1,5 +1,5 @@
-// The machine of everything that holds one value: registers, and one key of a key-value store. Values are numbered
-// once, so that a step is a few integer comparisons.
+// The state machine of a cell, which holds a single value: a register, or one key of a key-value store. Values are
+// interned as integers, so a step takes only a few comparisons.
 
 import { ILLEGAL, type Machine, type StateGrowth } from "../model.ts";
 import { appendableText, type CellValue, describeValue } from "./cell-value.ts";
@@ -10,7 +10,7 @@ export type CellOperation =
   | { readonly kind: "read"; readonly seen: CellValue }
   | { readonly kind: "read-any" }
   | { readonly kind: "write"; readonly value: CellValue }
-  /** Writes the value of an absent cell; where it is absent already, there is nothing to delete. */
+  /** Resets the cell to `absent`. Has no effect if the cell is already absent. */
   | { readonly kind: "delete"; readonly absent: CellValue }
   | { readonly kind: "cas"; readonly from: CellValue; readonly to: CellValue; readonly swapped: boolean | "any" }
   | { readonly kind: "append"; readonly value: string };
@@ -24,7 +24,7 @@ const CAS_ANY = 5;
 const APPEND = 6;
 const DELETE = 7;
 
-/** Makes the machine for a list of operations on a cell that first holds `initial`. */
+/** Compiles operations on a cell with the given initial value. */
 export function compileCell(operations: readonly CellOperation[], initial: CellValue): Machine {
   return new CellMachine(operations, initial);
 }
@@ -41,7 +41,7 @@ class CellMachine implements Machine {
   readonly #values: CellValue[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #appended = new Map<number, number>();
-  /** What reads saw and compare-and-sets expected. */
+  /** The values that reads returned and that compare-and-set operations expected. */
   readonly #seen: SeenTexts;
   /** The one state for all appended texts that no operation saw: they are indistinguishable. */
   readonly #unseen: number;
@@ -60,7 +60,7 @@ class CellMachine implements Machine {
     const hasAppends = this.#codes.includes(APPEND);
     this.#seen = new SeenTexts(hasAppends ? operations.flatMap(seenBy) : []);
     this.growth = hasAppends ? this.#growth() : undefined;
-    // A refused CAS is possible there and not everywhere.
+    // A failed compare-and-set may be legal only in the unseen state, so the search must not prune that state.
     this.deadState = this.#codes.includes(CAS_REFUSED) ? ILLEGAL : this.#unseen;
   }
 
@@ -175,7 +175,7 @@ class CellMachine implements Machine {
     if (known !== undefined) return known;
     const text = `${appendableText(this.#values[state])}${appendableText(this.#values[suffix])}`;
     const after = this.#seen.hasOneFrom(text) ? this.#numberOf(text) : this.#unseen;
-    // The text, its name in JSON, and what the tables need for it.
+    // An estimate that covers the string, its JSON key and the table entries.
     this.#bytesAppended += 4 * text.length + 200;
     this.#appended.set(step, after);
     return after;

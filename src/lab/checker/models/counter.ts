@@ -1,15 +1,15 @@
-// A counter that is added to and read.
+// The counter model, with add and read operations.
 
 import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type Model, type StateGrowth } from "../model.ts";
 
-/** What can be done to a counter; `by` may be negative. */
+/** An operation on a counter. `by` may be negative. */
 export type CounterInput = { readonly kind: "add"; readonly by: number } | { readonly kind: "read" };
 
-/** What a read saw; undefined for an add. */
+/** The result of a read, or undefined for an add. */
 export type CounterOutput = number | undefined;
 
-/** A counter that begins with `initial` (0 unless given). */
+/** A counter that starts at `initial`, which defaults to 0. */
 export function counterModel({ initial = 0 }: { readonly initial?: number } = {}): Model<CounterInput, CounterOutput> {
   return {
     name: "counter",
@@ -22,7 +22,7 @@ export function counterModel({ initial = 0 }: { readonly initial?: number } = {}
   };
 }
 
-/** States are the sums met so far, numbered. */
+/** A state is an index into the list of counter values encountered so far. */
 class CounterMachine implements Machine {
   readonly initialState: number;
   readonly isCommutative = true;
@@ -36,7 +36,8 @@ class CounterMachine implements Machine {
     this.initialState = this.#numberOf(initial);
     const steps = operations.map(({ input }) => (input.kind === "add" ? Math.sign(input.by) : 0));
     const direction = steps.includes(-1) ? (steps.includes(1) ? 0 : -1) : 1;
-    // A counter that only grows never comes back to what a read is yet to see.
+    // A monotonic counter cannot return to an earlier value, so the search can backtrack once it overshoots a pending
+    // read.
     if (direction !== 0) {
       this.growth = {
         into: (state, later) => direction * (this.#sumOf(later) - this.#sumOf(state)) >= 0,

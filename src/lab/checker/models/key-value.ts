@@ -7,7 +7,7 @@ import { type Model, partitionBy } from "../model.ts";
 import { type CellOperation, compileCell } from "./cell.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
 
-/** What can be done to a key-value store; an append to an absent key begins with the empty text. */
+/** An operation on a key-value store. An append treats an absent key as an empty string. */
 export type KeyValueInput =
   | { readonly kind: "get"; readonly key: string }
   | { readonly kind: "put"; readonly key: string; readonly value: CellValue }
@@ -15,15 +15,10 @@ export type KeyValueInput =
   | { readonly kind: "delete"; readonly key: string }
   | { readonly kind: "cas"; readonly key: string; readonly from: CellValue; readonly to: CellValue };
 
-/**
- * What a get saw (undefined for a get of an absent key where the model says so), whether a compare-and-set wrote;
- * undefined for the others.
- */
+/** The value that a get returned, or whether a compare-and-set succeeded. Undefined for other operations. */
 export type KeyValueOutput = CellValue;
 
-/**
- * A key-value store in which a get of an absent key returns `absent`: "" as in the course, or undefined (unless given).
- */
+/** A key-value store in which a get of an absent key returns `absent`. The default is undefined; the course uses "". */
 export function keyValueModel({ absent }: { readonly absent?: CellValue } = {}): Model<KeyValueInput, KeyValueOutput> {
   return {
     name: "key-value",

@@ -1,4 +1,4 @@
-// Each model by small histories whose verdict is clear, and what a violation says in words.
+// Tests the models on small histories with obvious verdicts, and the explanations of violations.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -17,7 +17,7 @@ import {
   registerModel,
 } from "../index.ts";
 
-/** An operation by process, input, times and output; `until` undefined: its outcome is unknown. */
+/** Builds an operation. Omit `until` for an unknown outcome. */
 function operation<Input, Output = undefined>(
   process: string,
   input: Input,

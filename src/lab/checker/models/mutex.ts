@@ -15,7 +15,7 @@ export interface MutexInput {
 const FREE = "free";
 const HELD = "held";
 
-/** A mutex that is free at first. Outputs carry nothing: an operation that returned succeeded. */
+/** A mutex that is initially free. Operations have no output: an operation that returned has succeeded. */
 export function mutexModel({ hasOwner = false }: { readonly hasOwner?: boolean } = {}): Model<MutexInput, undefined> {
   return {
     name: hasOwner ? "owner-aware-mutex" : "mutex",

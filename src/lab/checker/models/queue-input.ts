@@ -2,8 +2,8 @@
 
 import type { CellValue } from "./cell-value.ts";
 
-/** What can be done to a queue. */
+/** An operation on a queue. */
 export type QueueInput = { readonly kind: "enqueue"; readonly value: CellValue } | { readonly kind: "dequeue" };
 
-/** What a dequeue took, null or undefined where it found the queue empty; anything for an enqueue. */
+/** The dequeued value, or null or undefined if the queue was empty. Ignored for an enqueue. */
 export type QueueOutput = CellValue;

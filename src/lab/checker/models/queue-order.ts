@@ -1,6 +1,6 @@
-// The order that a queue's dequeues suggest. Of two values, the one that was certainly enqueued or dequeued first comes
-// first. If that causes no contradiction, a history of distinct values has a legal order. It is found in one pass,
-// whereas a search would have to guess the order of overlapping enqueues long before a dequeue reveals it.
+// Derives a candidate linearization for a queue. Value A precedes value B if A was definitely enqueued or dequeued
+// before B. If the values are distinct and these constraints are consistent, a legal order exists. This finds it in one
+// pass, whereas a search would have to guess the order of overlapping enqueues long before a dequeue reveals it.
 
 import type { Operation } from "../history.ts";
 import type { PlaceOf } from "../model.ts";
@@ -16,8 +16,8 @@ interface Passage {
 }
 
 /**
- * Where operations may have taken effect; undefined where values repeat or a dequeue found nothing. The caller checks
- * it.
+ * Returns a candidate order, which the caller must verify. Returns undefined if values repeat, a dequeue found the
+ * queue empty, or the constraints conflict.
  */
 export function suggestedOrder(operations: readonly QueueOperation[]): PlaceOf<QueueInput, QueueOutput> | undefined {
   const passages = passagesOf(operations);
@@ -49,7 +49,7 @@ function passagesOf(operations: readonly QueueOperation[]): readonly Passage[] |
 const putBy = ({ put }: Passage): number => put.returned?.at ?? Infinity;
 const takenBy = ({ taken }: Passage): number => taken?.returned?.at ?? Infinity;
 
-/** Takes the next value again and again: one that no other of those left must precede. */
+/** Sorts the values topologically, by repeatedly choosing a value that no remaining value must precede. */
 function orderOf(passages: readonly Passage[]): readonly Passage[] | undefined {
   const byCall = [...passages].sort((left, right) => left.put.invokedAt - right.put.invokedAt);
   const byPut = [...passages].sort((left, right) => putBy(left) - putBy(right));
@@ -85,7 +85,7 @@ function isIn(done: ReadonlySet<Passage>, passage: Passage | undefined): boolean
   return passage !== undefined && done.has(passage);
 }
 
-/** Lets every operation take effect as late as its own return, or that of a later one in the order, allows. */
+/** Places each operation as late as possible: just before its own return, or the return of an operation after it. */
 function placesOf(
   order: readonly Passage[],
   { operations, lost }: { readonly operations: readonly QueueOperation[]; readonly lost: readonly QueueOperation[] },
@@ -106,7 +106,7 @@ function placesOf(
     const rank = ranks.get(operation) ?? 0;
     for (; put <= rank; put++) place(order[put]?.put);
     if (operation.input.kind === "enqueue") continue;
-    // An earlier value that was never seen again went to a dequeue of unknown outcome.
+    // If no completed dequeue returned an earlier value, assign that value to a dequeue with an unknown outcome.
     for (; taken <= rank; taken++) place(order[taken]?.taken ?? lost[lostTaken++]);
   }
   return places;

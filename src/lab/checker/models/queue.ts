@@ -1,4 +1,4 @@
-// A queue: first in, first out, or in any order.
+// The FIFO queue and unordered queue models.
 
 import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type Model, type SearchedTimes } from "../model.ts";
@@ -6,10 +6,7 @@ import { type CellValue, describeValue } from "./cell-value.ts";
 import type { QueueInput, QueueOutput } from "./queue-input.ts";
 import { suggestedOrder } from "./queue-order.ts";
 
-/**
- * A queue that holds `initial` at first (nothing unless given). `isOrdered`: false where it may give its values in any
- * order.
- */
+/** A queue with the contents `initial`, empty by default. If `isOrdered` is false, a dequeue may return any value. */
 export function queueModel({
   isOrdered = true,
   initial = [],
@@ -52,13 +49,15 @@ const FIND_EMPTY = 3;
 /** In an unordered queue, a marker for the removal of an unknown value. */
 const TAKEN = -1;
 
-/** States are what the queue holds, as numbers of values; sorted where they have no order. */
+/** A state is the queue's contents, as a list of value IDs. The list is sorted if the queue is unordered. */
 class QueueMachine implements Machine {
   readonly initialState: number;
   readonly #isOrdered: boolean;
   readonly #codes: Uint8Array;
   readonly #operands: Int32Array;
-  /** By value: there are as many dequeues that took it as there are of it, so that no other one can have. */
+  /**
+   * Marks the values whose every copy was returned by a completed dequeue, so that no other dequeue can remove them.
+   */
   readonly #isPromised: Uint8Array;
   readonly #values: CellValue[] = [];
   readonly #valueNumbers = new Map<string, number>();
@@ -188,7 +187,8 @@ class QueueMachine implements Machine {
   }
 
   #numberOf(content: Int32Array): number {
-    // As many were taken as there are: so these are gone, and not what comes later.
+    // If the TAKEN markers account for all values, the queue is empty. Drop the markers, so that they cannot apply to
+    // later values.
     const held = leftIn(content) === 0 ? new Int32Array(0) : content;
     const name = held.join();
     const known = this.#stateNumbers.get(name);
@@ -210,11 +210,12 @@ class QueueMachine implements Machine {
 const VALUES_SHOWN = 12;
 
 /**
- * What happens to a value, as places among all calls and returns: the times are those of its only enqueue and dequeue.
+ * Counts the enqueues and dequeues of a value, and records their intervals as positions in the sequence of calls and
+ * returns. The intervals are meaningful only for a value that is enqueued once.
  */
 interface Fate {
   enqueued: number;
-  /** How many dequeues must have taken it. */
+  /** The number of dequeues of this value that must take effect. */
   taken: number;
   putFrom: number;
   putBy: number;
@@ -237,7 +238,7 @@ function hasWrongOrder(fates: readonly Fate[]): boolean {
   return false;
 }
 
-/** How many values an unordered queue still has: each TAKEN stands for one that is gone. */
+/** Counts the values left in a queue. Each TAKEN marker cancels one value. */
 function leftIn(held: Int32Array): number {
   const firstValue = held.findIndex((value) => value !== TAKEN);
   return firstValue === -1 ? 0 : held.length - 2 * firstValue;

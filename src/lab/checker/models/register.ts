@@ -1,4 +1,4 @@
-// One value that can be read, written and, in its second form, compared and set.
+// The register models: a read/write register, and a register that also supports compare-and-set.
 
 import { unreachable } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
@@ -6,21 +6,21 @@ import type { Model } from "../model.ts";
 import { type CellOperation, compileCell } from "./cell.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
 
-/** What can be done to a register. */
+/** An operation on a read/write register. */
 export type RegisterInput = { readonly kind: "read" } | { readonly kind: "write"; readonly value: CellValue };
 
-/** What can be done to a register with compare-and-set: `cas` writes `to` if the value is `from`. */
+/** An operation on a compare-and-set register. `cas` writes `to` if the value is `from`. */
 export type CasRegisterInput =
   | RegisterInput
   | { readonly kind: "cas"; readonly from: CellValue; readonly to: CellValue };
 
-/** What a read saw; undefined for a write. */
+/** The result of a read, or undefined for a write. */
 export type RegisterOutput = CellValue;
 
-/** What a read saw, or whether a compare-and-set wrote; undefined for a write. */
+/** The result of a read, whether a compare-and-set succeeded, or undefined for a write. */
 export type CasRegisterOutput = CellValue;
 
-/** A register that first holds `initial` (undefined unless given). */
+/** A read/write register. The initial value defaults to undefined. */
 export function registerModel({
   initial,
 }: {
@@ -29,7 +29,7 @@ export function registerModel({
   return modelNamed("register", initial);
 }
 
-/** A register with compare-and-set that first holds `initial` (undefined unless given). */
+/** A compare-and-set register. The initial value defaults to undefined. */
 export function casRegisterModel({
   initial,
 }: {

@@ -1,4 +1,5 @@
-// Prefix lookups for texts that grow by appends. A text that is a prefix of no observed one can only be overwritten.
+// Prefix lookups for strings that are built by appends. If a string is not a prefix of any observed string, it must be
+// overwritten before the next read.
 
 import { countWhile } from "../../../base/index.ts";
 import { appendableText, type CellValue } from "./cell-value.ts";
@@ -11,13 +12,13 @@ export class SeenTexts {
     this.#sorted = [...new Set(Array.from(values, appendableText))].sort();
   }
 
-  /** Whether one of the texts begins with `text`: the first that does not come before it does, if any. */
+  /** Whether any string starts with `text`. In sorted order, only the first string >= `text` needs to be checked. */
   hasOneFrom(text: string): boolean {
     return this.#sorted[countWhile(this.#sorted, (seen) => seen < text)]?.startsWith(text) ?? false;
   }
 }
 
-/** Numbered values that are written whole, by their text. */
+/** Indexes the IDs of directly written values by their string form. */
 export class WrittenTexts {
   readonly #numbers = new Map<string, number[]>();
   readonly #lengths: readonly number[];
@@ -32,7 +33,7 @@ export class WrittenTexts {
     this.#lengths = [...new Set(Array.from(this.#numbers.keys(), ({ length }) => length))];
   }
 
-  /** The numbers of the values that `text` begins with. */
+  /** Returns the IDs of the values that are prefixes of `text`. */
   beginningsOf(text: string): readonly number[] {
     return this.#lengths.flatMap((length) => {
       return length <= text.length ? (this.#numbers.get(text.slice(0, length)) ?? []) : [];

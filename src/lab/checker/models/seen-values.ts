@@ -4,16 +4,16 @@
 /** A value that no operation saw, and that can't grow into one that was seen. */
 export const UNSEEN = -1;
 
-/** What a value is, in numbers of the store's elements: a list of them, or one alone. */
+/** A value encoded as element IDs: an array for a list, or a single ID for a scalar. */
 export type NumberedValue = readonly number[] | number;
 
-/** In place of a list's beginning: the value is no list. */
+/** Stored instead of a prefix ID to mark a scalar. */
 const ALONE = -1;
 
-/** Elements stay below this, so that a place in a list and an element make one exact number. */
+/** The upper bound of element IDs, which lets a list ID and an element ID be packed into one safe integer. */
 const ELEMENTS_MAX = 0x4000000;
 
-/** Numbers for values: 0 is nothing, or the empty list; every list is its beginning and one more element. */
+/** Assigns IDs to values. ID 0 is nil or the empty list. Lists form a trie: each is a prefix plus one element. */
 export class SeenValues {
   readonly #beginnings = [ALONE];
   readonly #elements = [ALONE];
@@ -24,7 +24,7 @@ export class SeenValues {
     return this.#beginnings.length;
   }
 
-  /** Numbers an observed value and all its prefixes. Returns the value's number. */
+  /** Assigns IDs to an observed value and all its prefixes. Returns the value's ID. */
   add(value: NumberedValue): number {
     if (typeof value === "number") return this.#alone.get(value) ?? this.#addAlone(value);
     let list = 0;
@@ -37,14 +37,14 @@ export class SeenValues {
     return list;
   }
 
-  /** The number of a value that is written. */
+  /** Returns the ID of a written value, or UNSEEN. */
   find(value: NumberedValue): number {
     if (typeof value !== "number") return value.reduce((list, element) => this.append(list, element), 0);
-    // Appended to, it becomes a list that begins with it.
+    // An append turns a scalar into a list, so the scalar needs an ID if an observed list starts with it.
     return this.#alone.get(value) ?? (this.append(0, value) === UNSEEN ? UNSEEN : this.#addAlone(value));
   }
 
-  /** The value with one more element. */
+  /** Returns the ID of `value` with `element` appended, or UNSEEN. */
   append(value: number, element: number): number {
     if (value === UNSEEN) return UNSEEN;
     const isAlone = value !== 0 && this.#beginnings[value] === ALONE;
@@ -52,7 +52,7 @@ export class SeenValues {
     return list === UNSEEN ? UNSEEN : (this.#lists.get(list * ELEMENTS_MAX + element) ?? UNSEEN);
   }
 
-  /** The value that a number stands for. */
+  /** Decodes an ID. */
   valueOf(number: number): NumberedValue {
     const element = this.#elements[number] ?? 0;
     if (number !== 0 && this.#beginnings[number] === ALONE) return element;
@@ -61,7 +61,7 @@ export class SeenValues {
     return list.reverse();
   }
 
-  /** Marks the values that appends lead to from `number`, or that lead to it. */
+  /** Marks the proper prefixes of a value in `before`, and the value itself and its extensions in `from`. */
   related(number: number): { readonly before: Uint8Array; readonly from: Uint8Array } {
     const before = new Uint8Array(this.size);
     const from = new Uint8Array(this.size);
@@ -69,7 +69,7 @@ export class SeenValues {
     before[0] = 1;
     before[number] = 0;
     from[number] = 1;
-    // A list is numbered after its beginning.
+    // A list has a higher ID than its prefix, so one pass suffices.
     for (let at = 1; at < this.size; at++) {
       if (from[this.#beginnings[at] ?? 0] === 1) from[at] = 1;
     }

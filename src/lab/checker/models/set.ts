@@ -5,18 +5,18 @@ import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type Model, type SearchedTimes } from "../model.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
 
-/** What can be done to a set. */
+/** An operation on a set. */
 export type SetInput =
   | { readonly kind: "add" | "remove" | "contains"; readonly element: CellValue }
   | { readonly kind: "read" };
 
 /**
- * What a read saw, in any order; whether the set contained the element. An add or remove may tell by a boolean whether
- * it changed the set; any other output says nothing.
+ * A read returns the elements in any order, and `contains` returns a boolean. An add or remove may return a boolean
+ * that says whether the set changed; any other output is ignored.
  */
 export type SetOutput = CellValue;
 
-/** A set that holds `initial` at first (nothing unless given). */
+/** A set with the elements `initial`, empty by default. */
 export function setModel({
   initial = [],
 }: {
@@ -37,11 +37,11 @@ export function setModel({
 
 type SetOperation = Operation<SetInput, SetOutput>;
 
-/** The elements held, as the bits of a number. */
+/** The elements of a set, as a bitmap. */
 interface State {
   readonly bits: bigint;
   readonly size: number;
-  /** The exclusive or of the elements' hashes, so that it changes by one of them. */
+  /** The XOR of the elements' hashes, which can be updated incrementally. */
   readonly hash: number;
 }
 
@@ -51,7 +51,7 @@ class SetMachine implements Machine {
   readonly initialState: number;
   readonly isCommutative: boolean;
   readonly #operations: readonly SetOperation[];
-  /** By operation: its element, or the set that it read. */
+  /** The element of each operation and, for reads, the returned set. */
   readonly #elements: Int32Array;
   readonly #read: readonly (State | undefined)[];
   readonly #values: CellValue[] = [];
@@ -105,7 +105,10 @@ class SetMachine implements Machine {
     return KINDS.length * (this.#elements[operation] ?? 0) + KINDS.indexOf(kind);
   }
 
-  /** A set that only grows lies between two of the reads, each of which must hold all of the one before. */
+  /**
+   * Without removals, the sets returned by reads must form a chain of subsets. Every useful state must fit into that
+   * chain, between two consecutive reads.
+   */
   outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
     if (this.#operations.some(({ input }) => input.kind === "remove")) return () => true;
     const reads = this.#read
@@ -175,9 +178,7 @@ function hasBit(bits: bigint, element: number): boolean {
   return ((bits >> BigInt(element)) & 1n) === 1n;
 }
 
-/**
- * The number whose bits are the elements; made of its hexadecimal digits, which is quicker than adding bits one by one.
- */
+/** Builds the bitmap from hexadecimal digits, which is faster than setting the bits of a bigint one by one. */
 function bitsOf(elements: readonly number[]): bigint {
   const highest = elements.reduce((high, element) => Math.max(high, element), 0);
   const digits = new Uint8Array((highest >> 2) + 1);

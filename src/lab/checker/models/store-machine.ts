@@ -1,4 +1,4 @@
-// The machine of transactions: a state is a whole store, as the numbers of the values that its keys hold.
+// The state machine of the transactions model. A state represents the whole store, with one value ID per key.
 
 import { unreachable } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
@@ -17,24 +17,24 @@ const CAS = 4;
 
 interface CompiledStep {
   readonly code: number;
-  /** Number of the key. */
+  /** The ID of the key. */
   readonly key: number;
-  /** Number of the value read, written or expected, or of the element appended. */
+  /** The ID of the value that is read, written or expected, or of the appended element. */
   readonly first: number;
-  /** Number of the value that a cas writes. */
+  /** The ID of the value that a compare-and-set writes. */
   readonly second: number;
 }
 
-/** One key: what it may hold, and how it changes. */
+/** The observed values of a key, and the kinds of update that it receives. */
 interface StoreKey {
   readonly name: CellValue;
   readonly values: SeenValues;
-  /** Without writes it is a list that only grows. */
+  /** If false, the key is an append-only list. */
   isWritten: boolean;
   isAppended: boolean;
 }
 
-/** A store is the numbers of the values of its keys; a state is the number of a store. */
+/** Interns each store, an array of value IDs indexed by key, and uses its index as the state. */
 export class StoreMachine implements Machine {
   readonly initialState: number;
   readonly facts: StateFacts;
@@ -47,7 +47,7 @@ export class StoreMachine implements Machine {
   readonly #elementNumbers = new Map<CellValue, number>();
   readonly #stores: (readonly number[])[] = [];
   readonly #storeNumbers = new Map<string, number>();
-  /** Steps taken already: the state after, by state and operation. */
+  /** Caches the result of `step` for each state and operation. */
   readonly #taken = new Map<number, number>();
 
   constructor(operations: readonly Transaction[], initial: CellValue) {
@@ -88,7 +88,7 @@ export class StoreMachine implements Machine {
     return this.#effects[operation] ?? operation;
   }
 
-  /** A list that only grows must be consistent with every value of it that is read. */
+  /** An append-only list must be a prefix or an extension of every value that is read from its key. */
   outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
     const hopeful = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
     const hopefulLost = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
@@ -155,7 +155,7 @@ export class StoreMachine implements Machine {
   }
 
   bytesHeld(): number {
-    // A store is a list of numbers and a text of them; a step taken is an entry of a map.
+    // Each store is kept as an array and as a string key. Each cached step is a map entry.
     return this.#stores.length * (16 * this.#keys.length + 200) + this.#taken.size * 40 + this.#elements.length * 200;
   }
 
@@ -189,7 +189,7 @@ export class StoreMachine implements Machine {
           store[key] = this.#append(held, key, first);
           break;
         case CAS:
-          // Of unknown outcome it may have been refused, which changes nothing.
+          // A transaction with an unknown outcome may have failed its comparison, which leaves the state unchanged.
           if (held !== first) return this.#isKnown[operation] === true ? ILLEGAL : state;
           store[key] = second;
           break;
@@ -207,7 +207,7 @@ export class StoreMachine implements Machine {
     return longer === UNSEEN && isWritten === false ? lostAfter(held) : longer;
   }
 
-  /** Notes how a step changes its key. Gives the number of the value that it saw or expects, if it does. */
+  /** Records how a step updates its key. Returns the ID of the value that the step read or expects, if any. */
   #see(step: TransactionStep, returned: { readonly output: CellValue } | undefined): number | undefined {
     const key = this.#keys[this.#numberOfKey(step.key)];
     if (key === undefined) return undefined;
@@ -217,7 +217,7 @@ export class StoreMachine implements Machine {
     return step.kind === "cas" ? key.values.add(this.#numbered(step.from)) : undefined;
   }
 
-  /** `seen`: the number of the value that the step saw or expects. */
+  /** `seen` is the ID of the value that the step read or expects. */
   #compile(step: TransactionStep, seen: number | undefined): CompiledStep {
     const key = this.#numberOfKey(step.key);
     const values = this.#keys[key]?.values ?? new SeenValues();
@@ -258,7 +258,7 @@ export class StoreMachine implements Machine {
   }
 
   #numberOfElement(value: CellValue): number {
-    // Lists are elements by their text, which no plain text is equal to.
+    // Lists are keyed by their JSON. The prefixes keep that JSON from colliding with a string value.
     const name = Array.isArray(value)
       ? `list ${JSON.stringify(value)}`
       : typeof value === "string"

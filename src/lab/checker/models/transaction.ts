@@ -18,5 +18,5 @@ export interface TransactionInput {
   readonly steps: readonly TransactionStep[];
 }
 
-/** What each step of the transaction read, in order of the steps; anything for steps that do not read. */
+/** The value that each step read, in step order. Entries for other kinds of step are ignored. */
 export type TransactionOutput = readonly CellValue[];

@@ -1,5 +1,4 @@
-// Transactions over a store of many keys. A transaction touches several keys at once, so only keys that none joins can
-// be checked apart.
+// The model of multi-key transactions. Keys can be checked independently only if no transactions connect them.
 
 import { unreachable } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
@@ -8,9 +7,7 @@ import { type CellValue, describeValue } from "./cell-value.ts";
 import { StoreMachine } from "./store-machine.ts";
 import type { TransactionInput, TransactionOutput, TransactionStep } from "./transaction.ts";
 
-/**
- * A store in which every key first holds `initial` (null unless given). An empty list and null are the same to a read.
- */
+/** A store in which every key starts at `initial`, null by default. Reads treat an empty list and null as equal. */
 export function transactionsModel({
   initial = null,
 }: {
@@ -61,13 +58,13 @@ function isNeededIn(history: readonly Transaction[]): (transaction: Transaction)
   const isSeen = (step: TransactionStep): boolean => {
     if (step.kind === "read") return false;
     const value = step.kind === "cas" ? step.to : step.value;
-    // Lists are compared by what they hold: one that is written or appended whole counts as seen.
+    // `seen` holds only list elements, so conservatively treat a whole list or null as observed.
     return Array.isArray(value) || value === null || seen.get(nameOf(step.key))?.has(value) === true;
   };
   return ({ input, returned }) => returned !== undefined || input.steps.some(isSeen);
 }
 
-/** Keys that transactions join, directly or through others: disjoint sets, each known by one of its keys. */
+/** A union-find structure over keys that transactions connect. Each group is identified by one of its keys. */
 class KeyGroups {
   readonly #parents = new Map<string, string>();
 
@@ -90,7 +87,7 @@ class KeyGroups {
     return group;
   }
 
-  /** Each group's keys in words. */
+  /** Returns a label for each group that lists its keys. */
   names(): ReadonlyMap<string, string> {
     const groups = new Map<string, string[]>();
     for (const key of this.#parents.keys()) {

@@ -44,24 +44,24 @@ export interface RecordedCheckOptions
   /** The initial value of registers and keys. Default: nil, or 0 if the history implies it. */
   readonly initial?: CellValue;
   /**
-   * What a failed cas says: "refused" that the value was another one than it expected, "no-effect" only that it wrote
-   * nothing. Left out: "refused" in logs of jepsen.util where the failure has no reason, as Porcupine reads them; else
-   * "no-effect", as Knossos does.
+   * How to interpret a failed compare-and-set. "refused" means that the value differed from the expected value, and
+   * "no-effect" means only that nothing was written. The default is "refused" for failures without a reason in Jepsen
+   * logs, as in Porcupine, and otherwise "no-effect", as in Knossos.
    */
   readonly failedCas?: FailedCas | undefined;
 }
 
-/** The readings of a failed cas. */
+/** The possible interpretations of a failed compare-and-set. */
 export const FAILED_CAS = ["refused", "no-effect"] as const;
 
-/** One of them. */
+/** An interpretation of a failed compare-and-set. See `RecordedCheckOptions.failedCas`. */
 export type FailedCas = (typeof FAILED_CAS)[number];
 
 /** A step of a legal order, with the recorded operation. */
 export interface RecordedStep {
   readonly operation: RecordedOperation;
   readonly description: string;
-  /** The state after it, in words. */
+  /** A description of the state after the operation. */
   readonly state: string;
 }
 
@@ -78,15 +78,15 @@ export interface RecordedViolation {
   readonly prefix: readonly RecordedStep[];
   readonly blocked: RecordedOperation;
   readonly blockedDescription: string;
-  /** All operations of the part, for a picture of it. */
+  /** All operations of the part, for drawing a timeline. */
   readonly operations: readonly { readonly operation: RecordedOperation; readonly description: string }[];
-  /** Why the blocked operation is in no order, in a sentence. */
+  /** A sentence that explains why the blocked operation cannot be linearized. */
   readonly reason: string;
   /** For the first violation, a simpler fact behind the reason: "no operation ever wrote 7". */
   readonly remark?: string;
-  /** What the object held before the first operation, in words. */
+  /** A description of the state before the first operation. */
   readonly initialState: string;
-  /** All of it in words, several lines. */
+  /** A multi-line description of the whole violation. */
   readonly explanation: string;
 }
 
@@ -110,7 +110,7 @@ export type RecordedCheckResult =
       | { readonly verdict: "unknown"; readonly reason: string }
     ));
 
-/** Checks a recorded history. Never throws for what is in it. */
+/** Checks a recorded history. Invalid operations yield the verdict "malformed" instead of an exception. */
 export function checkRecorded(history: RecordedHistory, options: RecordedCheckOptions = {}): RecordedCheckResult {
   try {
     return check(history, options);
@@ -125,7 +125,7 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
   const all = keysOf(verbsOf(operations));
   const model = options.model ?? guessModel(all);
   requireKnown(all, model);
-  // What certainly failed took no effect.
+  // Operations that definitely failed had no effect and are dropped, except for failed comparisons.
   const failedCas = options.failedCas ?? (format === "jepsen-log" ? "refused" : "no-effect");
   const keyed = all.filter(({ recorded, verb }) => {
     return recorded.outcome !== "fail" || (failedCas === "refused" && verb === "cas" && isPlainRefusal(recorded));
@@ -148,7 +148,7 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
   return { ...best, steps, ...(first && remark && { violations: [{ ...first, remark }, ...others] }) };
 }
 
-/** Whether a failure repeats its argument, and so gives no other reason for it. */
+/** Whether a failed operation merely echoes its argument instead of reporting an error. */
 function isPlainRefusal({ input, output }: RecordedOperation): boolean {
   return JSON.stringify(input) === JSON.stringify(output);
 }

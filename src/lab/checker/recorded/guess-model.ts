@@ -23,14 +23,14 @@ export function guessModel(operations: readonly KeyedOperation[]): ModelName {
   const told = TELLING.find(([verb]) => verbs.has(verb));
   if (told !== undefined) return told[1];
   if (verbs.has("add")) return operations.some(seesSet) ? "set" : "counter";
-  // Texts grow by texts; what grows by anything else is a list.
+  // Appending anything but a string implies lists, which only the transactions model supports.
   if (operations.some(({ verb, input }) => verb === "append" && typeof input !== "string")) return "transactions";
   const hasKeys = operations.some(({ recorded }) => recorded.key !== undefined);
   if (hasKeys || verbs.has("append") || verbs.has("delete")) return "key-value";
   return verbs.has("cas") ? "cas-register" : "register";
 }
 
-/** Both counters and sets are added to: a set is read as a list, and only a set takes what is no number. */
+/** Both counters and sets have "add". A non-numeric argument, or a read that returns a list, implies a set. */
 function seesSet({ verb, input, output }: KeyedOperation): boolean {
   return verb === "add" ? typeof input !== "number" : isList(output);
 }

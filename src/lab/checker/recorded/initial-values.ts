@@ -34,7 +34,7 @@ function usesZero(operation: KeyedOperation): boolean {
   );
 }
 
-/** A counter begins with 0 anyway, and all others with nothing. */
+/** The models whose initial value is ambiguous. Counters always default to 0, and the other models to empty. */
 const MAY_BEGIN_WITH_ZERO: ReadonlySet<ModelName> = new Set(["register", "cas-register", "transactions"]);
 
 interface Sighting {
@@ -44,7 +44,7 @@ interface Sighting {
   readonly at: number;
 }
 
-/** The values that an operation has certainly found. */
+/** Returns the values that an operation definitely observed. */
 function seenBy({ recorded, verb, key, input, output }: KeyedOperation): readonly Sighting[] {
   const { outcome, returnedAt: at } = recorded;
   if (outcome !== "ok" || at === undefined) return [];
@@ -57,7 +57,7 @@ function seenBy({ recorded, verb, key, input, output }: KeyedOperation): readonl
     const keyName = nameOf(stepKey);
     const isRead = name === ":r" || name === ":read" || name === "r" || name === "read";
     if (!isRead) writes.add(keyName);
-    // What it reads after its own write says nothing about the beginning.
+    // A read that follows the transaction's own write reveals nothing about the initial value.
     return isRead && !writes.has(keyName) ? [{ key: stepKey, value: value ?? null, at }] : [];
   });
 }

@@ -7,29 +7,33 @@ import { isList, pairOf, type Verb, type VerbedOperation } from "./verbs.ts";
 
 /** An operation whose key has been taken out of its argument and its result. */
 export interface KeyedOperation extends VerbedOperation {
-  /** Undefined: the history has one object only. */
+  /** Undefined if the history has only one object. */
   readonly key: CellValue;
   readonly input: CellValue;
   readonly output: CellValue;
 }
 
-/** What is called without an argument, so that a pair there can only be [key nil]. */
+/** Operations that take no argument. If one is invoked with a pair, the pair must be [key nil]. */
 const WITHOUT_ARGUMENT: ReadonlySet<Verb> = new Set(["read", "delete", "acquire", "release", "dequeue", "drain"]);
 
-/** What cannot be checked without its result. */
+/** Operations whose result is needed for the check. */
 const RESULTS_COUNT: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain", "txn"]);
 
 /**
- * Finds the keys, whatever the operations do. A history has pairs when every argument can be one and something in it
- * can be nothing else: an operation without an argument that is called with [key nil], a cas of [key [from to]] or [key
- * from to], a transaction of [key [steps]]. Throws HistoryFormatError when only some operations have a key.
+ * Extracts the key of each operation, independently of the model. A history uses [key value] pairs if every argument
+ * has that shape, and at least one is unambiguous:
+ * - [key nil] for an operation that takes no argument;
+ * - [key [from to]] or [key from to] for a compare-and-set;
+ * - [key [steps]] for a transaction.
+ *
+ * Throws HistoryFormatError if only some operations have a key.
  */
 export function keysOf(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
   if (operations.some(({ recorded }) => recorded.key !== undefined)) return operations.map(withOwnKey);
   const certain = operations.find(mustBePair);
   const other = operations.find((operation) => !canBePair(operation));
   if (certain !== undefined && other === undefined) return splitPairs(operations);
-  // A register may hold lists, and its reads be called with one; but nothing is ever called with [key nil] by chance.
+  // A read of a register that holds lists may be invoked with a list, but [key nil] always indicates a key.
   if (certain !== undefined && other !== undefined && argumentPair(certain)?.[1] === null) {
     const reason = `${other.recorded.name} names no key, but ${certain.recorded.name} of line ${certain.recorded.line} does: [key value]`;
     throw new HistoryFormatError(other.recorded.line, reason);
@@ -60,7 +64,7 @@ function mustBePair(operation: VerbedOperation): boolean {
   return (WITHOUT_ARGUMENT.has(verb) || verb === "cas" || verb === "txn") && canBePair(operation);
 }
 
-/** Some tools call with [key nil] and return the value alone; then no result is a pair. */
+/** Splits arguments and results into key and value. Some tools invoke with [key nil], but return only the value. */
 function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
   const results = operations.filter(({ recorded, verb }) => recorded.outcome === "ok" && RESULTS_COUNT.has(verb));
   const stranger = results.find((operation) => !hasPairOfKey(operation));

@@ -1,4 +1,5 @@
-// Recorded operations as inputs and outputs of the models.
+// Converts recorded operations to the inputs and outputs of each model. The conversions throw HistoryFormatError for
+// invalid arguments.
 
 import { excerpt, HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
@@ -14,14 +15,14 @@ import type { TransactionInput, TransactionOutput, TransactionStep } from "../mo
 import type { KeyedOperation } from "./keys.ts";
 import { isList, pairOf, type Verb } from "./verbs.ts";
 
-/** A model's operation that came from `operation`; `output` is what it returned, if its outcome is known. */
+/** Builds a model operation with the process and times of `operation`. `output` is unused if the outcome is unknown. */
 function timed<Input, Output>(operation: RecordedOperation, input: Input, output: Output): Operation<Input, Output> {
   const { process, invokedAt, returnedAt, revision } = operation;
   const returned = returnedAt === undefined ? undefined : { at: returnedAt, output, revision };
   return { process, input, invokedAt, returned };
 }
 
-/** An operation on a register. Throws HistoryFormatError, as all here do, for an argument that does not fit. */
+/** An operation on a register. */
 export function registerOperation(operation: KeyedOperation): Operation<CasRegisterInput, CellValue> {
   const { recorded, verb, input, output } = operation;
   switch (verb) {
@@ -59,7 +60,7 @@ export function keyValueOperation(operation: KeyedOperation): Operation<KeyValue
   }
 }
 
-/** An operation on a mutex, by its process. */
+/** An operation on a mutex whose owner is the calling process. */
 export function mutexOperation(operation: KeyedOperation): Operation<MutexInput, undefined> {
   return ownedMutexOperation({ ...operation, input: undefined });
 }
@@ -105,7 +106,7 @@ export function setOperation({ recorded, verb, input, output }: KeyedOperation):
   return timed(recorded, { kind: verb, element: input ?? null }, output);
 }
 
-/** A drain takes one value after another, until the queue is empty; other operations stay as they are. */
+/** Expands a drain into one dequeue per returned value. Other operations are returned unchanged. */
 export function dequeuesOf(operation: KeyedOperation): readonly KeyedOperation[] {
   const { recorded, verb, output } = operation;
   if (verb !== "drain") return [operation];
@@ -144,7 +145,7 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
     case "delete":
       return timed(recorded, { steps: [{ kind: "write", key, value: null }] }, []);
     case "cas": {
-      // No step says "the value was another one", so a refused cas is a transaction without an effect.
+      // Steps cannot express a failed comparison, so a failed compare-and-set becomes an empty transaction.
       const step = { kind: "cas", key, ...fromTo(recorded, input) } as const;
       return timed(recorded, { steps: output === false ? [] : [step] }, []);
     }
@@ -199,18 +200,18 @@ function stepsOf(input: CellValue, line: number): readonly TransactionStep[] {
   });
 }
 
-/** What a cas expects and writes: [from to], or an object with `from` and `to`. */
+/** Parses the argument of a compare-and-set: [from to], or an object with `from` and `to`. */
 function fromTo({ line }: RecordedOperation, input: CellValue): { readonly from: CellValue; readonly to: CellValue } {
   const pair = pairOf(input);
   if (pair === undefined)
     throw new HistoryFormatError(line, "a cas takes [from to], or [key from to] if all operations have [key value]");
   const [first, second] = [pairOf(pair[0]), pairOf(pair[1])];
-  // An object arrives as its fields in order of their names.
+  // The parser has converted objects to [name, value] pairs, sorted by name.
   if (first?.[0] === "from" && second?.[0] === "to") return { from: first[1], to: second[1] };
   return { from: pair[0] ?? null, to: pair[1] ?? null };
 }
 
-/** An answer of false says that the value was another one. */
+/** Whether a compare-and-set succeeded. An output of false means that the comparison failed. */
 function swapped({ recorded, output }: KeyedOperation): boolean {
   return recorded.outcome === "ok" && output !== false;
 }
@@ -220,10 +221,7 @@ function keyText({ recorded, key }: KeyedOperation): string {
   return typeof key === "string" ? key : (JSON.stringify(key) ?? "");
 }
 
-/**
- * In a key-value store no value, nil and the empty text are the same: tools differ in what a get of an absent key
- * returns.
- */
+/** Normalizes a missing value and the empty string to nil, because tools differ in how they report an absent key. */
 function plainValue(value: CellValue): CellValue {
   return value === "" || value === undefined ? null : value;
 }

@@ -1,5 +1,5 @@
-// A violation as a static HTML page, for programs that use the checker as a library. `keelson check --html` shows the
-// same picture in the trace viewer, which is a separate program that a library can't carry.
+// Renders a violation as a static HTML page, for applications that use the checker as a library. `keelson check --html`
+// shows the same timeline in the trace viewer, which is not bundled with the library.
 
 import { escapeHtml } from "../../../base/index.ts";
 import type { RecordedViolation } from "./check-recorded.ts";
@@ -24,7 +24,7 @@ const LEGEND =
   "Each bar runs from call to return; distances are not to scale. Green, with its number: in the longest legal order. " +
   "Red: cannot be placed. Dashed: outcome unknown.";
 
-/** Bars show at most this many characters; their tooltips have all. */
+/** The maximum length of a bar's label. The tooltip shows the full text. */
 const LABEL_LENGTH_MAX = 40;
 
 /** One HTML page that shows a violation of the history called `title`. It has no script and loads nothing. */

@@ -1,4 +1,4 @@
-// Arguments and results that the model doesn't read: a verdict must not rest on them silently.
+// Detects arguments and results that the model ignores, so that the user is warned about them.
 
 import { HistoryFormatError } from "../formats/format-error.ts";
 import type { HistoryFormat } from "../formats/read-history.ts";
@@ -7,12 +7,10 @@ import { type CellValue, describeValue } from "../models/cell-value.ts";
 import type { KeyedOperation } from "./keys.ts";
 import type { ModelName, Verb } from "./verbs.ts";
 
-/** Operations whose result is all that counts. */
+/** Operations that take no argument, so only their result is checked. */
 const OBSERVERS: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain"]);
 
-/**
- * Warns of what the check ignores. Throws HistoryFormatError for a read whose result stands where its argument belongs.
- */
+/** Returns warnings about ignored values. Throws HistoryFormatError if a read has its result in the argument field. */
 export function unusedValues(
   operations: readonly KeyedOperation[],
   { model, format }: { readonly model: ModelName; readonly format: HistoryFormat },
@@ -30,7 +28,7 @@ export function unusedValues(
   }
   for (const operation of successful) {
     if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);
-    // The results of writes in a trace are words for the viewer.
+    // In a trace, the result of a write is only display text for the viewer.
     else if (format !== "trace" && !isResultRead(operation, model)) warnOfResult(operation, warnings);
   }
   return warnings.list();

@@ -19,10 +19,10 @@ export const MODEL_NAMES = [
   "transactions",
 ] as const;
 
-/** One of them. */
+/** The name of a built-in model. */
 export type ModelName = (typeof MODEL_NAMES)[number];
 
-/** What an operation does, whatever it is called. */
+/** The canonical name of an operation. Tools use different names, such as "get", "r" and "read". */
 export type Verb =
   | "read"
   | "write"
@@ -87,13 +87,13 @@ const KNOWN_TO: Readonly<Record<ModelName, readonly Verb[]>> = {
   transactions: ["read", "write", "cas", "append", "delete", "txn"],
 };
 
-/** An operation with its meaning. */
+/** A recorded operation and its canonical name. */
 export interface VerbedOperation {
   readonly recorded: RecordedOperation;
   readonly verb: Verb;
 }
 
-/** A name as tools of all languages write it: `Get`, `:compare-and-set`, `compareAndSet`. */
+/** Normalizes case and punctuation, so that `:compare-and-set` and `compareAndSet` are equal. */
 function plainName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z]/g, "");
 }

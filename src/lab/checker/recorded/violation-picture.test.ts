@@ -1,4 +1,4 @@
-// The picture of a violation: no operation hides another one.
+// Tests that operations do not overlap in the timeline layout of a violation.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkRecorded, readHistory } from "../index.ts";

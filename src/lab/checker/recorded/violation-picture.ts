@@ -1,21 +1,21 @@
-// A violation as plain data, for the page that shows it: operations in rows by process and in columns by time, and the
-// legal order.
+// Lays out a violation as a timeline, with rows for processes and columns for times. The result is plain data, and
+// includes the longest legal order.
 
 import type { RecordedOperation } from "../formats/history-event.ts";
 import type { RecordedCheckResult, RecordedViolation } from "./check-recorded.ts";
 import type { ModelName } from "./verbs.ts";
 
-/** An operation in the picture. Its ends are columns, not clock times, so that long pauses take no room. */
+/** An operation in the timeline. `from` and `to` are columns rather than times, so long pauses take no space. */
 export interface PicturedOperation {
   readonly process: string;
   readonly description: string;
   readonly row: number;
   readonly from: number;
-  /** Undefined: its outcome is unknown, it may take effect at any time until the end. */
+  /** Undefined if the outcome is unknown, in which case the operation extends to the end of the timeline. */
   readonly to: number | undefined;
-  /** Its place in the legal order, from 1; undefined: it is not in it. */
+  /** The 1-based position in the legal order, or undefined if the order does not include the operation. */
   readonly place: number | undefined;
-  /** Lines of the file where it begins and ends. */
+  /** The line numbers of the invocation and the completion. */
   readonly lines: readonly number[];
   readonly isBlocked: boolean;
 }
@@ -35,9 +35,9 @@ export interface Placement {
   readonly operations: readonly PicturedOperation[];
   /** The process of each row. A process with concurrent operations has several rows. */
   readonly rows: readonly string[];
-  /** When the operations of each column began or ended. */
+  /** The timestamp of each column. */
   readonly times: readonly number[];
-  /** Operations further away, which are left out. */
+  /** The number of operations that are omitted because they are far from the violation. */
   readonly hidden: number;
   /** The end of the longest legal order, and its length. */
   readonly order: readonly {
@@ -98,8 +98,8 @@ export function placementOf(violation: Pick<RecordedViolation, "operations" | "p
 }
 
 /**
- * The blocked operation, three quarters of the rest called before it returned, the others after; in order of their
- * calls.
+ * Selects the blocked operation and its neighbours, in call order. Up to a quarter of the limit goes to operations that
+ * were called after it returned.
  */
 function around(
   { operations, blocked }: Pick<RecordedViolation, "operations" | "blocked">,
@@ -128,8 +128,8 @@ function columns(operations: readonly RecordedOperation[]): ReadonlyMap<number, 
 }
 
 /**
- * Rows in which no two operations overlap: each takes the first free one of its process. Those that never return come
- * last, below the others.
+ * Assigns each operation to the first free row of its process, so that no two overlap. Operations that never return are
+ * assigned last.
  */
 function rowsOf(
   operations: readonly RecordedOperation[],

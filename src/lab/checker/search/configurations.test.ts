@@ -1,4 +1,4 @@
-// The set of configurations against a plain set of texts, through random walks like those of a search.
+// Compares ConfigurationSet with a plain set of strings, using random walks that resemble a search.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -20,7 +20,7 @@ export class ConfigurationSet {
   readonly #absorbed: Int32Array;
   #absorbedHigh = -1;
   readonly #open: Int32Array;
-  /** Bounds of the words of `open` that may be other than zero; grown when set, shrunk when compared. */
+  /** The index of the last nonzero word of `open`, or -1. */
   #openHigh = -1;
   /** Records one after another: length, hash, then the words of the key. */
   #records = new Int32Array(INITIAL_WORDS);
@@ -32,7 +32,7 @@ export class ConfigurationSet {
   readonly #wordsMax: number;
 
   /**
-   * `wordsMax` bounds the memory of the records, in 32-bit words; the slots come on top, at most two thirds as many.
+   * `wordsMax` limits the memory of the records, in 32-bit words. The hash slots need up to two thirds as much again.
    */
   constructor({ closed, open, wordsMax }: { closed: number; open: number; wordsMax: number }) {
     this.#closed = new Int32Array((closed + 31) >>> 5);
@@ -60,7 +60,7 @@ export class ConfigurationSet {
     while (this.#closed[this.#closedLow] === -1) this.#closedLow += 1;
   }
 
-  /** Takes the mark back. */
+  /** Undoes `placeClosed`. */
   removeClosed(operation: number): void {
     const word = operation >>> 5;
     this.#closed[word] = (this.#closed[word] ?? 0) & ~(1 << (operation & 31));
@@ -68,14 +68,14 @@ export class ConfigurationSet {
     while (this.#closedHigh >= 0 && this.#closed[this.#closedHigh] === 0) this.#closedHigh -= 1;
   }
 
-  /** Marks an operation of known outcome that is not placed as absorbed: it may be placed without a trace. */
+  /** Marks an unplaced operation as absorbed: it could have taken effect unobserved. See position.ts. */
   absorb(operation: number): void {
     const word = operation >>> 5;
     this.#absorbed[word] = (this.#absorbed[word] ?? 0) | (1 << (operation & 31));
     if (word > this.#absorbedHigh) this.#absorbedHigh = word;
   }
 
-  /** Takes the mark back. */
+  /** Undoes `absorb`. */
   unabsorb(operation: number): void {
     const word = operation >>> 5;
     this.#absorbed[word] = (this.#absorbed[word] ?? 0) & ~(1 << (operation & 31));
@@ -89,7 +89,7 @@ export class ConfigurationSet {
     if (word > this.#openHigh) this.#openHigh = word;
   }
 
-  /** Takes the mark back. */
+  /** Undoes `placeOpen`. */
   removeOpen(operation: number): void {
     const word = operation >>> 5;
     this.#open[word] = (this.#open[word] ?? 0) & ~(1 << (operation & 31));

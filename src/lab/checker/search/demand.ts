@@ -1,4 +1,4 @@
-// Lookahead: an operation that has yet to see a state needs one that has yet to produce it.
+// Lookahead: backtracks when a remaining operation needs a state that no remaining operation can produce in time.
 //
 // Example: write(1) has taken effect, and a much later read returns 1. If the search now places write(2), and no other
 // write(1) is called before that read returns, the path is hopeless. The search backtracks at once, instead of failing
@@ -8,9 +8,9 @@ import type { Machine, StateFacts } from "../model.ts";
 import { END, type EntryList } from "./entry-list.ts";
 
 /**
- * For each fact, the operations that need it, by return, and those that can make it, by call; both only as far as they
- * have not taken effect. A fact is a state, or a part of one that is made alone. Operations that return after `end`
- * need nothing. Operations are taken out and put back in reverse order.
+ * For each fact, tracks the unplaced operations that need it (in return order) and that can produce it (in call order).
+ * A fact is a whole state or an independent component of one. The needs of operations that return after `end` are
+ * ignored. Operations must be restored in the reverse order of their removal.
  */
 export class Demand {
   readonly #entries: EntryList;
@@ -19,7 +19,7 @@ export class Demand {
   readonly #makes: Chains;
   readonly #isAbsorbed: (operation: number) => boolean;
 
-  /** `isAbsorbed`: whether an operation already has a point at which it took effect, and so needs nothing. */
+  /** `isAbsorbed` says whether an operation already has a linearization point, in which case its needs are ignored. */
   constructor(
     entries: EntryList,
     {
@@ -48,7 +48,7 @@ export class Demand {
     this.#makes.remove(operation);
   }
 
-  /** Takes back the latest note. */
+  /** Undoes the most recent `remove`. */
   restore(operation: number): void {
     this.#makes.restore(operation);
     this.#needs.restore(operation);
@@ -76,7 +76,7 @@ export class Demand {
   }
 }
 
-/** The facts of a machine whose states are made whole. */
+/** Treats each state as a single fact, for machines that do not define `facts`. */
 function wholeStates(machine: Machine): StateFacts {
   const listed = (state: number | undefined): readonly number[] =>
     state === undefined || state === END ? [] : [state];
@@ -88,7 +88,7 @@ function wholeStates(machine: Machine): StateFacts {
   };
 }
 
-/** All operations by call: both rows of the entries are, so they are merged. */
+/** Merges the closed and the open operations, which are each sorted by call time, into one sorted list. */
 export function byCall(entries: EntryList): Int32Array {
   const { closedCount, operationCount } = entries;
   const order = new Int32Array(operationCount);
@@ -104,7 +104,7 @@ export function byCall(entries: EntryList): Int32Array {
 
 /** Doubly linked chains of operations, one for each fact; an operation is in the chains of all its facts. */
 export class Chains {
-  /** Where each operation's links begin; one more at the end. */
+  /** The index of each operation's first link, followed by the total number of links. */
   readonly #begins: Int32Array;
   /** By link: its fact, its operation, and its neighbours in the chain. */
   readonly #fact: Int32Array;
@@ -135,7 +135,7 @@ export class Chains {
     }
   }
 
-  /** The first operation of a fact's chain, but for those that are `passed`. */
+  /** Returns the first operation in a fact's chain, skipping operations for which `passed` returns true. */
   first(fact: number, passed?: (operation: number) => boolean): number {
     for (let link = this.#firsts.get(fact) ?? END; link !== END; link = this.#next[link] ?? END) {
       const operation = this.#operation[link] ?? END;

@@ -7,16 +7,20 @@ import type { Timeline } from "../history.ts";
 export const END = -1;
 
 /**
- * Operations are numbered in two rows, both in order of their calls: those of known outcome 0 .. closedCount - 1, then
- * those of unknown outcome. The first row's calls and returns form one list of entries in order of time; the second
- * row's calls another.
+ * Completed ("closed") operations are numbered 0 .. closedCount - 1, followed by the operations with an unknown outcome
+ * ("open"). Each group is in call order. An open operation's index within its group is called its row.
+ *
+ * The calls and returns of closed operations form one chronological list of entries. The calls of open operations form
+ * a second list.
  */
 export class EntryList {
   readonly closedCount: number;
   readonly operationCount: number;
   /** Index into the history of each operation. */
   readonly historyIndex: Int32Array;
-  /** What each entry is: an operation's call (its number), or its return (the number's complement, negative). */
+  /**
+   * For each entry, the operation number if it is a call, or the bitwise complement of that number if it is a return.
+   */
   readonly event: Int32Array;
   /** Position in the history of each entry. */
   readonly position: Int32Array;
@@ -73,28 +77,28 @@ export class EntryList {
     return this.position[this.#callEntry[operation] ?? 0] ?? 0;
   }
 
-  /** The first operation of unknown outcome that is not placed, by row. */
+  /** Returns the row of the first unplaced open operation. */
   firstOpen(): number {
     return this.#openList.first();
   }
 
-  /** The one after it. */
+  /** Returns the row of the next unplaced open operation. */
   afterOpen(row: number): number {
     return this.#openList.after(row);
   }
 
-  /** Takes an operation's entries out. */
+  /** Unlinks an operation's entries. */
   remove(operation: number): void {
     if (operation >= this.closedCount) {
       this.#openList.remove(operation - this.closedCount);
     } else {
-      // The return first: then the call's entry still knows the one after it, even where that was its own return.
+      // Unlink the return first, so that the call's `next` pointer stays valid even if the two entries were adjacent.
       this.#closedList.remove(this.#returnEntry[operation] ?? 0);
       this.#closedList.remove(this.#callEntry[operation] ?? 0);
     }
   }
 
-  /** Puts the entries of the operation that was taken out last in again. */
+  /** Relinks the entries of the most recently removed operation. */
   restore(operation: number): void {
     if (operation >= this.closedCount) {
       this.#openList.restore(operation - this.closedCount);
@@ -125,7 +129,7 @@ function orderedEvents({ closed, open, callPosition, returnPosition }: Timeline)
   return { event, position };
 }
 
-/** The numbers 0 .. length - 1 in order, doubly linked around a sentinel; what was removed last is restored first. */
+/** A doubly linked list of the numbers 0 .. length - 1, with a sentinel. Items must be restored in LIFO order. */
 class LinkedList {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;

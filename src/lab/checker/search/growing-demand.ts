@@ -9,15 +9,13 @@ import { END, type EntryList } from "./entry-list.ts";
 /** The number of entries that are examined after each choice. */
 const ASKED = 64;
 
-/**
- * Knows which operations have taken effect, and what the others need. Operations that return after `end` need nothing.
- */
+/** Tracks the states that unplaced operations need. Operations that return after `end` are ignored. */
 export class GrowingDemand {
   readonly #entries: EntryList;
   readonly #growth: StateGrowth;
   /** The state that each operation needs; END for none. */
   readonly #needed: Int32Array;
-  /** The operations that are yet to make a state, whatever was there before. */
+  /** For each state, the unplaced operations that write it directly. */
   readonly #makes: Chains;
 
   constructor(
@@ -42,7 +40,7 @@ export class GrowingDemand {
     this.#makes.remove(operation);
   }
 
-  /** Takes back the note. */
+  /** Undoes the most recent `remove`. */
   restore(operation: number): void {
     this.#makes.restore(operation);
   }

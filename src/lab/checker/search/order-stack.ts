@@ -1,21 +1,21 @@
-// The order that a search has built so far: a stack of placed operations, with the absorbed ones sorted in between.
+// The linearization that a search has built so far. See position.ts for the meaning of "absorbed".
 
 /** Operations in the order in which they take effect, in the search's numbering. */
 export type OperationOrder = Int32Array;
 
-/** An operation that took effect where it stands. */
+/** The key of an operation that takes effect at its own position in the stack. */
 const PLAIN = -1;
 
 /**
- * Operations in the order in which a search passed them. One that was passed as absorbed took effect earlier: before
- * the place that was next when it was absorbed.
+ * Holds operations in the order in which the search placed them. An operation that is placed with `pushAbsorbed` takes
+ * effect earlier, at the depth where it was absorbed. `order` moves it there.
  */
 export class OrderStack {
   readonly #operations: Int32Array;
-  /** By depth: PLAIN, or where an absorbed operation belongs, as a sort key. */
+  /** For each stack entry, PLAIN or the sort key of an absorbed operation. */
   readonly #keys: Int32Array;
   #depth = 0;
-  /** By operation: the key of an absorbed one, 0 if it is not absorbed. */
+  /** For each operation, its sort key if it is absorbed, and 0 otherwise. */
   readonly #absorbedAt: Int32Array;
   readonly #absorbed: Int32Array;
   #absorbedCount = 0;
@@ -27,50 +27,54 @@ export class OrderStack {
     this.#absorbed = new Int32Array(operationCount);
   }
 
-  /** Operations passed. */
+  /** The number of placed operations. */
   get depth(): number {
     return this.#depth;
   }
 
-  /** Operations absorbed, passed or not. */
+  /** The number of absorbed operations, whether placed or not. */
   get absorbedCount(): number {
     return this.#absorbedCount;
   }
 
-  /** The operation passed last; -1 at the beginning. */
+  /** The most recently placed operation, or -1 if the stack is empty. */
   get last(): number {
     return this.#depth === 0 ? -1 : (this.#operations[this.#depth - 1] ?? 0);
   }
 
-  /** Lets an operation take effect now. */
+  /** Places an operation that takes effect now. */
   push(operation: number): void {
     this.#operations[this.#depth] = operation;
     this.#keys[this.#depth] = PLAIN;
     this.#depth += 1;
   }
 
-  /** Passes an operation that was absorbed earlier. */
+  /** Places an operation that took effect when it was absorbed. */
   pushAbsorbed(operation: number): void {
     this.#operations[this.#depth] = operation;
     this.#keys[this.#depth] = this.#absorbedAt[operation] ?? 0;
     this.#depth += 1;
   }
 
-  /** Takes back and returns the operation passed last. */
+  /** Removes and returns the most recently placed operation. */
   pop(): number {
     this.#depth -= 1;
     return this.#operations[this.#depth] ?? 0;
   }
 
-  /** Notes that an operation could take effect now without a trace; `isOverwritten`: by the one that is pushed next. */
+  /**
+   * Records that an operation could take effect now, unobserved. `isOverwritten` means that the next pushed operation
+   * overwrites it.
+   */
   absorb(operation: number, isOverwritten: boolean): void {
-    // What leaves the state as it is comes before what is overwritten, and both before the operation that stands there.
+    // At each depth, operations that leave the state unchanged sort first, then overwritten operations, and then the
+    // operation that is pushed at that depth.
     this.#absorbedAt[operation] = 3 * this.#depth + (isOverwritten ? 2 : 1);
     this.#absorbed[this.#absorbedCount] = operation;
     this.#absorbedCount += 1;
   }
 
-  /** Takes back the latest such note; returns its operation. */
+  /** Undoes the most recent `absorb`, and returns its operation. */
   unabsorb(): number {
     this.#absorbedCount -= 1;
     const operation = this.#absorbed[this.#absorbedCount] ?? 0;
@@ -83,13 +87,13 @@ export class OrderStack {
     return this.#absorbedAt[operation] !== 0;
   }
 
-  /** The operations passed, in the order in which they take effect. */
+  /** Returns the placed operations in the order in which they take effect. */
   order(): OperationOrder {
     return orderOf(this.#operations.subarray(0, this.#depth), this.#keys);
   }
 }
 
-/** Sorts by key, in linear time: no key is beyond 3 * (length + 1). */
+/** Sorts by key with a counting sort. No key exceeds 3 * (length + 1). */
 function orderOf(operations: Int32Array, keys: Int32Array): OperationOrder {
   const keyAt = (depth: number): number => {
     const key = keys[depth] ?? PLAIN;

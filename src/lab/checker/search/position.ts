@@ -26,8 +26,7 @@ export class Position {
   readonly isBlind: Uint8Array;
   readonly isAlwaysPossible: Uint8Array;
   /**
-   * What blind operations and those of unknown outcome do, as a number that is equal for equal effects; END of all
-   * others.
+   * The `Machine.effectOf` value of each blind write and each operation with an unknown outcome; END for the others.
    */
   readonly effect: Int32Array;
   readonly order: OrderStack;
@@ -38,7 +37,7 @@ export class Position {
   /** Calls of the machine's step function. */
   steps = 0;
 
-  /** `end`: the entry that the search goes up to; `bytesMax`: memory for the configurations seen. */
+  /** `end` is the last entry to search. `bytesMax` limits the memory for visited configurations. */
   constructor(
     timeline: Timeline,
     { machine, end, bytesMax }: { readonly machine: Machine; readonly end: number; readonly bytesMax: number },
@@ -94,7 +93,7 @@ export class Position {
     return demand instanceof Demand ? demand.isHopelessWithout(left, this.state) : demand.isHopeless(this.state);
   }
 
-  /** Lets an operation take effect; the state is the caller's to change. */
+  /** Appends an operation to the order. The caller must update `state`. */
   place(operation: number): void {
     this.entries.remove(operation);
     this.#demand.remove(operation);
@@ -103,7 +102,7 @@ export class Position {
     this.order.push(operation);
   }
 
-  /** Lets an absorbed operation return as such. */
+  /** Places an absorbed operation at the point where it was absorbed. */
   placeAbsorbed(operation: number): void {
     this.entries.remove(operation);
     this.#demand.remove(operation);
@@ -112,7 +111,7 @@ export class Position {
     this.order.pushAbsorbed(operation);
   }
 
-  /** Notes that an operation could take effect now without a trace. */
+  /** Records that an operation could take effect now, unobserved. */
   absorb(operation: number, isOverwritten: boolean): void {
     this.order.absorb(operation, isOverwritten);
     this.seen.absorb(operation);
@@ -148,7 +147,9 @@ export class Position {
   }
 }
 
-/** When each operation, by index into the history, is called, and due in a search up to the entry `end`. */
+/**
+ * Returns each operation's call position and deadline, by history index, for a search that stops at the entry `end`.
+ */
 function timesOf(entries: EntryList, end: number): SearchedTimes {
   const called = new Float64Array(entries.operationCount);
   const due = new Float64Array(entries.operationCount).fill(Infinity);

@@ -13,14 +13,14 @@ export interface SearchLimits {
   readonly stepsMax: number;
   /** Memory for the configurations seen, in bytes. */
   readonly bytesMax: number;
-  /** Asked every few thousand steps, with the steps so far: true ends the search without a verdict. Left out: never. */
+  /** Called every few thousand steps with the step count. Returning true stops the search without a verdict. */
   readonly shouldStop?: ((steps: number) => boolean) | undefined;
 }
 
 /** Why a search ended without a verdict. */
 export type SearchStop = "steps" | "memory" | "time";
 
-/** What searching a history up to one of its entries found. */
+/** The result of searching a prefix of a history. */
 export type PrefixResult = { readonly steps: number; readonly configurations: number } & (
   | { readonly kind: "order"; readonly order: OperationOrder }
   | { readonly kind: "none" }
@@ -30,14 +30,13 @@ export type PrefixResult = { readonly steps: number; readonly configurations: nu
 /** Steps between two calls of `shouldStop`. */
 const STOP_INTERVAL = 16_384;
 
-/** What `#settle` found: all operations placed, a return that blocks, or a limit. */
+/** Returned by `#settle` when all completed operations have been placed. */
 const DONE = -2;
 
 /**
- * The search alternates between settling and choosing. Settling passes what needs no choice: operations that leave the
- * state as it is take effect, absorbed operations return. It ends at the first return of an operation that has not
- * taken effect: the operation there, or one of those called before it, must take effect next, and each choice is tried
- * in turn.
+ * The search alternates between settling and choosing. Settling handles the operations that leave the state unchanged,
+ * which need no choice. It stops at the first return of an unplaced operation, the blocking return. The next operation
+ * to take effect must have been called before that return, and the search tries each candidate in turn.
  */
 export class PrefixSearch {
   readonly #position: Position;
@@ -45,7 +44,7 @@ export class PrefixSearch {
   readonly #pruning: Pruning;
   readonly #limits: SearchLimits;
   readonly #end: number;
-  /** Choices that are left, of all frames one after another. */
+  /** The untried choices of all frames, concatenated. */
   #choices = new Int32Array(1024);
   #choicesEnd = 0;
   /**
@@ -56,7 +55,7 @@ export class PrefixSearch {
   #framesEnd = 0;
   #nextQuestion = 0;
 
-  /** Searches the history up to and with its entry `end`. */
+  /** Searches the history up to and including the entry `end`. */
   constructor(
     timeline: Timeline,
     { machine, limits, end }: { readonly machine: Machine; readonly limits: SearchLimits; readonly end: number },
@@ -85,7 +84,7 @@ export class PrefixSearch {
     }
   }
 
-  /** Passes what needs no choice. Returns the entry of the return that blocks; DONE: all are placed. */
+  /** Handles the operations that need no choice. Returns the entry of the blocking return, or DONE. */
   #settle(): number {
     const { event } = this.#entries;
     let entry = this.#entries.first();
@@ -99,7 +98,8 @@ export class PrefixSearch {
   }
 
   /**
-   * Lets a called operation take effect that leaves the state as it is, if it always does; else it counts as absorbed.
+   * If a pending operation would leave the current state unchanged, places it if it is a read, and otherwise absorbs
+   * it.
    */
   #settleCall(operation: number): void {
     const position = this.#position;
@@ -120,8 +120,8 @@ export class PrefixSearch {
   }
 
   /**
-   * Collects what may take effect next, the last one to try first; an absorbed one that returns as such is its
-   * complement.
+   * Pushes the operations that may take effect next; the last one pushed is tried first. The choice `~operation` places
+   * an absorbed operation at the point where it was absorbed.
    */
   #addChoices(blocking: number): void {
     const { event } = this.#entries;
@@ -132,11 +132,11 @@ export class PrefixSearch {
     if (pruning.hasChoice(blocking)) this.#addOthers(forced, at);
     const after = this.#position.step(forced);
     if (after !== ILLEGAL && !pruning.isDominated(forced, after, at)) this.#addChoice(forced);
-    // Without a change of state it takes effect here, and may overwrite others.
+    // If the operation leaves the state unchanged, placing it here is at least as good, because it may absorb others.
     if (this.#position.order.isAbsorbed(forced) && after !== this.#position.state) this.#addChoice(~forced);
   }
 
-  /** Collects what may take effect before the operation whose return blocks, `forced`. */
+  /** Pushes the operations that may take effect before `forced`, the operation of the blocking return. */
   #addOthers(forced: number, at: ChoicePoint): void {
     const { closedCount, event, openPosition, position } = this.#entries;
     const { blocking } = at;
@@ -158,7 +158,7 @@ export class PrefixSearch {
     this.#choicesEnd += 1;
   }
 
-  /** Lets the next choice of the latest frame that has one take effect; false when none is left anywhere. */
+  /** Backtracks to the latest frame with an untried choice, and applies it. Returns false if no choices remain. */
   #takeNextChoice(): boolean {
     while (this.#framesEnd > 0) {
       const frame = this.#framesEnd - 4;

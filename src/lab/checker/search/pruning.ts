@@ -10,16 +10,16 @@ export interface ChoicePoint {
   readonly blocking: number;
   /** The state before the operation that was placed last. */
   readonly stateBefore: number;
-  /** How many operations were absorbed before it. */
+  /** The number of absorbed operations before the last operation was placed. */
   readonly absorbedBefore: number;
 }
 
-/** Judges, at a position, which operations may be left untried because another order does as well. */
+/** Decides which candidate operations the search can skip at its current position. */
 export class Pruning {
   readonly #position: Position;
   /** The earlier operation of unknown outcome with the same effect, by row; END where there is none. */
   readonly #earlierTwin: Int32Array;
-  /** Operations of unknown outcome whose effect depends on the state: any of them may make use of another one's. */
+  /** The number of open operations whose effect depends on the state. Each may depend on any other operation. */
   readonly #openDependents: number;
 
   readonly #dead: number;
@@ -46,7 +46,7 @@ export class Pruning {
     return isRead[~(event[blocking] ?? 0)] === 1;
   }
 
-  /** An operation of known outcome that returns later than the one that blocks. */
+  /** Whether to try a completed operation next, although it returns after the blocking return. */
   isWorthTrying(operation: number, at: ChoicePoint): boolean {
     const { state, isBlind } = this.#position;
     const after = this.#position.step(operation);
@@ -56,14 +56,14 @@ export class Pruning {
     return !this.#hasEarlierTwin(operation, at.blocking) && this.#mayHelp({ operation, after, blocking: at.blocking });
   }
 
-  /** An operation of unknown outcome, by row. */
+  /** Whether to try an operation with an unknown outcome next. `row` is its index among the open operations. */
   isWorthTryingOpen(row: number, at: ChoicePoint): boolean {
     const { state, isBlind, isRead, entries, seen } = this.#position;
     const operation = entries.closedCount + row;
     const twin = this.#earlierTwin[row] ?? END;
     if (isRead[operation] === 1 || (twin !== END && !seen.hasOpen(twin))) return false;
     const after = this.#position.step(operation);
-    // Without a change of state it may as well not have taken effect yet, but for what it overwrites.
+    // An operation that leaves the state unchanged is useful only if it absorbs another operation.
     if (after === state) return this.#wouldOverwrite(operation);
     if (after === ILLEGAL || after === this.#dead || this.isDominated(operation, after, at)) return false;
     if (isBlind[operation] === 1 && this.#hasEarlierTwin(operation, at.blocking)) return false;
@@ -71,9 +71,9 @@ export class Pruning {
   }
 
   /**
-   * Whether the operation placed last is one of unknown outcome that `operation` makes no use of: `operation` leads to
-   * the same state without it. The order without it is tried too and leaves more freedom, so the current order can be
-   * skipped. The exception is a last operation that has absorbed others.
+   * Whether the last placed operation has an unknown outcome and is redundant, because `operation` reaches the same
+   * state without it. The search also tries the order without it, which keeps more options open, so the current order
+   * can be skipped. This does not apply if the last operation absorbed others.
    */
   isDominated(operation: number, after: number, { stateBefore, absorbedBefore }: ChoicePoint): boolean {
     const { order, entries } = this.#position;
@@ -123,7 +123,7 @@ export class Pruning {
     const { event } = entries;
     for (let entry = entries.first(); entry !== END; entry = entries.after(entry)) {
       const other = event[entry] ?? 0;
-      // The return that blocks: what is called after it cannot be overwritten now, but the operation itself can.
+      // Stop at the blocking return. Its own operation can be overwritten now, but operations called later cannot.
       const last = other < 0;
       const overwritten = last ? ~other : other;
       const isOther = overwritten !== operation && isAlwaysPossible[overwritten] === 1;

@@ -13,7 +13,7 @@ import { type CasRegisterInput, type CasRegisterOutput, casRegisterModel, regist
 const RUNS = 3000;
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-/** Plain semantics, written apart from the models: the next state, or "illegal". */
+/** A reference implementation that is independent of the models. Returns the next state, or "illegal". */
 type Semantics<State, Input, Output> = (
   state: State,
   input: Input,
@@ -137,7 +137,7 @@ const keyValueSteps: fc.Arbitrary<{ readonly input: KeyValueInput; readonly outp
   }),
 );
 
-/** Compares the two checkers on many histories; both verdicts must have come up often enough to mean something. */
+/** Compares the two checkers on many histories, and asserts that both verdicts occur frequently. */
 function compare<State, Input, Output>(options: {
   readonly model: Model<Input, Output>;
   readonly steps: fc.Arbitrary<{ readonly input: Input; readonly output: Output }>;
@@ -160,7 +160,8 @@ function compare<State, Input, Output>(options: {
 }
 
 /**
- * A violation's own claims: its prefix is legal, and the history ends being legal with the blocked operation's return.
+ * Verifies that each violation's prefix is legal, and that the history becomes illegal at the blocked operation's
+ * return.
  */
 function checkViolations<State, Input, Output>(
   history: readonly Operation<Input, Output>[],
@@ -228,7 +229,7 @@ test("a model written as a specification gives the verdict of trying every order
     hash: (state) => state.length,
     equal: (left, right) => left.join() === right.join(),
     isRead: (input) => input.kind === "get",
-    // On a store of two keys a put of one is not blind, so that is left out.
+    // `isBlind` is omitted, because a put overwrites only one of the two keys.
     describe: ({ input }) => input.kind,
     describeState: (state) => state.join(),
   });
@@ -327,7 +328,7 @@ test("a write of unknown outcome is of use where it overwrites another one unsee
 test("operations of unknown outcome with the same effect are tried once", () => {
   const model = casRegisterModel({ initial: 0 });
   const lost = Array.from({ length: 40 }, (_, index) => write(7, index / 100));
-  // Each read of 0 after one of 7 must be paid with nothing: there is no write of 0.
+  // The read of 0 after the read of 7 is impossible, because no operation writes 0.
   const result = checkHistory({ model, history: [...lost, read(7, 1, 2), read(0, 3, 4)] });
   assert.equal(result.verdict, "not-linearizable");
   assert.ok(result.steps < 100, `${result.steps} steps`);

@@ -1,18 +1,18 @@
-// The search for a legal order of one part of a history: the algorithm of Wing and Gong (1993), with Lowe's memoization
-// (2017).
+// Searches for a legal order of one part of a history, using the algorithm of Wing and Gong (1993) with Lowe's
+// memoization (2017).
 //
 // Four rules keep the number of orders small:
-// 1. An operation that leaves the state unchanged takes effect at once (prefix-search.ts).
-// 2. A write waits until its return, or until a pending operation can use its value (pruning.ts). If another write took
-//    effect meanwhile,
-// or the value was there anyway, it may have taken effect unseen at that moment: it is "absorbed" (position.ts).
+// 1. An operation that leaves the state unchanged takes effect immediately (prefix-search.ts).
+// 2. A write is deferred until its return, or until a pending operation can use its value (pruning.ts). If another
+//    write took effect meanwhile, or the value was already there, the write may have taken effect unobserved at that
+//    moment: it is "absorbed" (position.ts).
 // 3. A path ends as soon as a later operation needs a value that no remaining operation can produce in time
-//    (demand.ts). Lists, texts and
-// sets that only grow must lead to every value that is yet to be read (growing-demand.ts, `Machine.outlook`).
-// 4. Values that no operation saw are one state. A crashed transaction or enqueue whose values were never seen is left
-//    out (models/).
+//    (demand.ts). Lists, strings and sets that only grow must be able to reach every value that is read later
+//    (growing-demand.ts, `Machine.outlook`).
+// 4. All unobserved values share one state. A crashed transaction or enqueue is omitted if its values were never
+//    observed (models/).
 //
-// test/lab/checker/ compares every model with a checker that tries all orders, on small random histories.
+// test/lab/checker/ compares every model with a brute-force checker on small random histories.
 
 import { type Operation, timelineOf } from "../history.ts";
 import { ILLEGAL, type Machine } from "../model.ts";
@@ -26,12 +26,12 @@ export interface PlacedOperation {
   readonly state: number;
 }
 
-/** What a search found. `steps` counts the calls of the machine's step function. */
+/** The result of a search. `steps` counts the calls of the machine's step function. */
 export type SearchResult = { readonly steps: number; readonly configurations: number } & (
   | { readonly verdict: "linearizable"; readonly order: readonly PlacedOperation[] }
   | {
       readonly verdict: "not-linearizable";
-      /** The longest legal order that was found of what came before the blocked operation's return. */
+      /** The longest legal order that was found for the history before the blocked operation's return. */
       readonly prefix: readonly PlacedOperation[];
       /**
        * The history up to this operation's return has no legal order; up to just before it, it has one. Operations that
@@ -42,10 +42,10 @@ export type SearchResult = { readonly steps: number; readonly configurations: nu
   | { readonly verdict: "unknown"; readonly reason: SearchStop }
 );
 
-/** Steps of each search that only makes a violation clearer: the verdict is known by then. */
+/** The step limit for each additional search that locates a violation after the verdict is known. */
 const EXPLAINING_STEPS_MAX = 250_000;
 
-/** Searches one part. Throws RangeError when the times of the operations make no sense. */
+/** Searches one part. The caller must have validated the timestamps. */
 export function search(
   operations: readonly Operation<unknown, unknown>[],
   machine: Machine,
@@ -121,8 +121,8 @@ function statesAlong(order: OperationOrder, { historyIndex }: EntryList, machine
 }
 
 /**
- * Extends an order with the other operations that were called before a return and fit. The search itself places only
- * what it must.
+ * Extends an order with any other legal operations that were called before the blocking return. The search itself
+ * places only the operations that it needs.
  */
 function extended(
   order: readonly PlacedOperation[],
