@@ -153,7 +153,9 @@ function violationOf<Input, Output>(
     part: part.name,
     prefix,
     blocked,
-    reason: `no order that the times allow lets ${model.describe(blocked)} take effect between its call and its return`,
+    reason:
+      `no order that respects real time lets ${model.describe(blocked)} take effect ` +
+      "between its call and its return",
     initialState: machine.describeState(machine.initialState),
   };
   return { ...violation, explanation: explain(model, violation, "found") };
@@ -197,7 +199,7 @@ function explainPrefix<Input, Output>(
   const shown = prefix.slice(-EXPLAINED_OPERATIONS);
   const earlier = prefix.length - shown.length;
   return [
-    `the longest legal order ${how} of what came before has ${prefix.length} ${prefix.length === 1 ? "operation" : "operations"}, from ${initialState}:`,
+    `the longest legal order ${how} before it has ${prefix.length} ${prefix.length === 1 ? "operation" : "operations"}, from ${initialState}:`,
     ...(earlier === 0 ? [] : [`  ... ${earlier} earlier operations ...`]),
     ...shown.map(({ operation, state }) => `  ${describeIn(model, operation)}, then the value is ${state}`),
   ];

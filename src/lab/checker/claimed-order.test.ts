@@ -26,26 +26,26 @@ function proven(history: readonly RegisterOperation[], places: readonly (number 
   return provesClaim(history, { machine: model.compile(history), placeOf }).proven !== undefined;
 }
 
-test("an order that fits what was seen, and when, proves a history; reads come after the write at their place", () => {
+test("provesClaim accepts a legal real-time order, and sorts reads after the write at the same position", () => {
   assert.equal(proven([write(1, 0, 9), write(2, 1, 8), read(1, 2, 3), read(2, 10, 11)], [1, 2, 1, 2]), true);
 });
 
-test("an order with a wrong answer proves nothing", () => {
+test("provesClaim rejects an order in which a read returns the wrong value", () => {
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [1, 2, 2]), false);
 });
 
-test("an order proves nothing that puts an operation before one that had returned when it was called", () => {
+test("provesClaim rejects an order that violates real time", () => {
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [2, 1, 2]), false);
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [1, 2, 1]), false);
 });
 
-test("an operation that returned needs a place, one of unknown outcome does not", () => {
+test("a claimed order must include completed operations, but may omit those with an unknown outcome", () => {
   assert.equal(proven([write(1, 0, 1), write(2, 2), read(1, 4, 5)], [1, undefined, 1]), true);
   assert.equal(proven([write(1, 0, 1), write(2, 2), read(2, 4, 5)], [1, 7, 7]), true);
   assert.equal(proven([write(1, 0, 1), read(1, 4, 5)], [undefined, 1]), false);
 });
 
-test("a wrong claim changes no verdict", () => {
+test("an incorrect claimed order does not change the verdict of checkHistory", () => {
   const right = [write(1, 0, 1), write(2, 2, 3), read(2, 4, 5)];
   const wrong = [write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)];
   for (const placeOf of [() => 1, () => undefined, ({ invokedAt }: RegisterOperation) => -invokedAt]) {

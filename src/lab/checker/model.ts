@@ -18,12 +18,12 @@ export interface Machine {
    * equal numbers.
    */
   step(state: number, operation: number): number;
+  /** Whether the operation never changes the state. The search places such operations as early as possible. */
+  isRead(operation: number): boolean;
   /**
    * Whether the operation is a blind write: legal in every state, and always resulting in the same state. Returning
    * false is always safe.
    */
-  isRead(operation: number): boolean;
-  /** Whether the operation is possible in every state and leads them all to the same one; false is always right. */
   isBlind(operation: number): boolean;
   /** Whether the operation is legal in every state. Defaults to `isBlind`. */
   isAlwaysPossible?(operation: number): boolean;

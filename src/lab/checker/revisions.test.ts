@@ -38,7 +38,7 @@ function remove(at: number, until: number, revision: number): StoreOperation {
 const check = (...history: readonly StoreOperation[]): CheckResult<KeyValueInput, KeyValueOutput> =>
   checkHistory({ model: keyValueModel(), history });
 
-test("a replay by revision costs one step an operation", () => {
+test("replay by revision takes one step per operation", () => {
   const history = Array.from({ length: 1000 }, (_, index) => [
     put(String(index), index * 10, { revision: index + 1 }),
     get(String(index), index * 10 + 5, { revision: index + 1 }),
@@ -47,23 +47,23 @@ test("a replay by revision costs one step an operation", () => {
   assert.deepEqual([result.verdict, result.steps], ["linearizable", 2000]);
 });
 
-test("a read that saw another value than its revision had is a violation", () => {
+test("a read that disagrees with the value at its revision is a violation", () => {
   const result = check(put("a", 0, { revision: 1 }), put("b", 2, { revision: 2 }), get("a", 4, { revision: 2 }));
   assert.ok(result.verdict === "not-linearizable");
   assert.match(result.violations[0]?.explanation ?? "", /at revision 2 the value is "b"/);
 });
 
-test("an answer older than one that was known when it was asked for is a violation, on another key, too", () => {
+test("a revision older than one returned before the call is a violation, even for a different key", () => {
   const result = check(put("a", 0, { revision: 5 }), get(undefined, 4, { revision: 4, key: "other" }));
   assert.ok(result.verdict === "not-linearizable");
   assert.match(result.violations[0]?.explanation ?? "", /its revision 4 is older than 5/);
 });
 
-test("two mutations cannot make one revision of a key", () => {
+test("two mutations of a key with the same revision are a violation", () => {
   assert.equal(check(put("a", 0, { revision: 1 }), put("b", 0, { revision: 1 })).verdict, "not-linearizable");
 });
 
-test("where an outcome is unknown, the search decides", () => {
+test("replay by revision falls back to the search if a mutation has an unknown outcome", () => {
   const lost: StoreOperation = {
     process: "x",
     input: { kind: "put", key: "k", value: "lost" },
@@ -75,25 +75,25 @@ test("where an outcome is unknown, the search decides", () => {
   assert.equal(check(...seen, get("never", 6, { revision: 3 })).verdict, "not-linearizable");
 });
 
-test("a deletion that finds nothing makes no revision, and sees the one that others made", () => {
+test("deleting an absent key returns the current revision instead of creating one", () => {
   const gone = [put("a", 0, { revision: 2 }), remove(2, 3, 3)];
   assert.equal(check(...gone, remove(4, 5, 3), get(undefined, 6, { revision: 3 })).verdict, "linearizable");
   assert.equal(check(...gone, put("b", 4, { revision: 4, key: "l" }), remove(6, 7, 4)).verdict, "linearizable");
   assert.equal(check(remove(0, 1, 1), put("a", 2, { revision: 2 })).verdict, "linearizable");
 });
 
-test("a deletion that finds something is newer than all that was known", () => {
+test("deleting an existing key must create a new revision", () => {
   const elsewhere = put("b", 2, { revision: 3, key: "l" });
   assert.equal(check(put("a", 0, { revision: 2 }), elsewhere, remove(4, 5, 3)).verdict, "not-linearizable");
   assert.equal(check(put("a", 0, { revision: 2 }), remove(0, 1, 2)).verdict, "not-linearizable");
 });
 
-test("of overlapping deletions with one revision either may have been the one that found something", () => {
+test("any of several concurrent deletes with the same revision may have removed the key", () => {
   const history = [put("a", 0, { revision: 2 }), remove(3, 9, 3), remove(2, 4, 3), remove(5, 6, 3)];
   assert.equal(check(...history).verdict, "linearizable");
 });
 
-test("beside an unknown outcome a deletion may have found nothing", () => {
+test("a delete may find the key absent after another delete with an unknown outcome", () => {
   const lost: StoreOperation = { process: "x", input: { kind: "delete", key: "k" }, invokedAt: 2, returned: undefined };
   const known = get("other", 4, { revision: 3, key: "l" });
   const other = put("other", 3, { revision: 3, key: "l" });

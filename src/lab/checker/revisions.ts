@@ -125,7 +125,7 @@ function firstLateAnswers<Input, Output>(
     const { revision, index } = operation;
     const isMaker = makers.has(operation);
     if ((isMaker ? revision > newest : revision >= newest) || late.has(part)) continue;
-    const reason = `its revision ${revision} is ${isMaker ? "not newer than" : "older than"} ${newest}, answered before it was called`;
+    const reason = `its revision ${revision} is ${isMaker ? "not newer than" : "older than"} ${newest}, which was returned before its call`;
     late.set(part, { blocked: index, reason });
   }
   return late;
@@ -149,7 +149,7 @@ function replay({ part, machine, operations, hasOpenMutation }: RevisedPart<unkn
     const isTaken = isMaker && revision === made;
     if (after === ILLEGAL || isTaken) {
       const reason = isTaken
-        ? `another operation made revision ${revision} of ${part.name === "" ? "the store" : part.name}, too`
+        ? `another operation created revision ${revision} of ${part.name === "" ? "the store" : part.name}, too`
         : `at revision ${revision} the value is ${machine.describeState(state)}`;
       return { order, makers, failure: { blocked: index, reason }, steps: order.length + 1 };
     }

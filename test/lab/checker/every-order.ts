@@ -41,7 +41,7 @@ function checkOrders<State, Input, Output>(
     let latestCall = Number.NEGATIVE_INFINITY;
     for (const operation of order) {
       latestCall = Math.max(latestCall, operation.invokedAt);
-      assert.ok((operation.returned?.at ?? Infinity) >= latestCall, "nothing comes before what had returned");
+      assert.ok((operation.returned?.at ?? Infinity) >= latestCall, "the order violates real time");
       const after = step(state, operation) ?? assert.fail("the order is not legal");
       state = after.state;
     }

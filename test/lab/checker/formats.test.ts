@@ -7,7 +7,7 @@ import { verdict } from "./verdict.ts";
 const log = (...events: readonly string[]): string =>
   events.map((event) => `INFO  jepsen.util - ${event.split(" ").join("\t")}\n`).join("");
 
-test("a log: reads, writes and cas among other loggers' lines", () => {
+test("Jepsen log: reads, writes and cas are parsed among lines from other loggers", () => {
   const text =
     "INFO  jepsen.core - Worker 0 starting\nWARN  jepsen.util - nothing to do\n" +
     log("0 :invoke :read nil", ":nemesis :info :start nil", "1 :invoke :write 3", "0 :ok :read nil", "1 :ok :write 3") +
@@ -18,7 +18,7 @@ test("a log: reads, writes and cas among other loggers' lines", () => {
   assert.equal(verdict(text.replace(":ok\t:read\t4", ":ok\t:read\t3")), "not-linearizable cas-register 4");
 });
 
-test("a log of a console: the logger stands behind the thread, and lines may be coloured", () => {
+test("Jepsen log: console output with thread names and ANSI colours is parsed", () => {
   const event = (process: number, words: string) =>
     `INFO [2026-04-05 06:07:08,${100 + process}] jepsen worker ${process} - jepsen.util ${process}\t${words}\n`;
   const text = (seen: number) =>
@@ -33,13 +33,13 @@ test("a log of a console: the logger stands behind the thread, and lines may be 
   assert.equal(verdict(coloured), "not-linearizable register 2");
 });
 
-test("a log without loggers, as in history.txt", () => {
+test("Jepsen log: lines without a logger prefix are parsed, as in history.txt", () => {
   const text = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t";
   assert.equal(verdict(`${text}1\n`), "linearizable register 2");
   assert.equal(verdict(`${text}2\n`), "not-linearizable register 2");
 });
 
-test("a log: info and a read that timed out leave the fate open", () => {
+test("Jepsen log: :info events and timeouts have an unknown outcome", () => {
   const lost = log(
     "0 :invoke :write 1",
     "0 :info :write :timed-out",
@@ -54,7 +54,7 @@ test("a log: info and a read that timed out leave the fate open", () => {
   assert.equal(verdict(lost + twice), "not-linearizable register 4");
 });
 
-test("a failed write took no effect; a failed cas is read as its tool means it", () => {
+test("a failed write has no effect, and the meaning of a failed cas depends on the history format", () => {
   const failed = log("0 :invoke :write 1", "0 :fail :write 1", "1 :invoke :read nil", "1 :ok :read 1");
   assert.equal(verdict(failed), "not-linearizable register 2");
   const cas = log("0 :invoke :write 1", "0 :ok :write 1", "0 :invoke :cas [1 2]", "0 :fail :cas [1 2]");
@@ -70,7 +70,7 @@ test("a failed write took no effect; a failed cas is read as its tool means it",
   assert.equal(verdict(edn, { failedCas: "refused" }), "not-linearizable cas-register 2");
 });
 
-test("EDN: a vector, a list and one map per line, with everything that is to be read over", () => {
+test("EDN: vectors, lists and one map per line are parsed, skipping tags, comments and discarded values", () => {
   const maps = [
     "{:type :invoke, :f :write, :value 1, :process 0, :time 3e4, :error [:oops {:a #{1 2} :b 1/2}]}",
     '#jepsen.history.Op{:index 1, :type :ok, :f :write, :value 1, :process 0, :note "a \\"quoted\\" \\u0041"}',
@@ -84,7 +84,7 @@ test("EDN: a vector, a list and one map per line, with everything that is to be 
   assert.equal(verdict(`{:name "test" :history [${maps.join(",")}]}`), "linearizable register 2");
 });
 
-test("lines may end with CRLF or CR", () => {
+test("history lines may end with CRLF or CR", () => {
   const text = log("0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil", "1 :ok :read 2");
   assert.equal(verdict(text.replaceAll("\n", "\r\n")), "not-linearizable register 2");
   assert.equal(verdict(text.replaceAll("\n", "\r")), "not-linearizable register 2");
@@ -92,7 +92,7 @@ test("lines may end with CRLF or CR", () => {
   assert.equal(verdict(commented), "not-linearizable register 1");
 });
 
-test("EDN: events as rows, names with a namespace, and notes without a process", () => {
+test("EDN: events as vectors, namespaced keywords, and :info events without a process are accepted", () => {
   const rows =
     "[7 :invoke :write 1]\n[:nemesis :info :start nil]\n[7 :info :write 1 :conn-lost]\n[8 :invoke :read nil]\n";
   assert.equal(verdict(`${rows}[8 :ok :read 1]`), "linearizable register 2");
@@ -124,7 +124,7 @@ test("EDN: put, get and append by key", () => {
   assert.equal(verdict(text.replace('"xy"', '"yx"')), "not-linearizable key-value 4");
 });
 
-test("EDN: pairs of key and value are told from a cas by the operation", () => {
+test("EDN: [key value] pairs are distinguished from the [from to] argument of a cas", () => {
   const keyed = edn(
     "0 :invoke :write :value [7 1]",
     "0 :ok :write :value [7 1]",
@@ -148,7 +148,7 @@ test("EDN: pairs of key and value are told from a cas by the operation", () => {
   assert.equal(verdict(vectors), "linearizable register 2");
 });
 
-test("EDN: pairs of key and value are found whatever the operations are", () => {
+test("EDN: [key value] pairs are recognized for locks, deletes, transactions and sets", () => {
   const pair = (process: number, name: string, called: string, returned = called) =>
     edn(`${process} :invoke ${name} :value ${called}`, `${process} :ok ${name} :value ${returned}`);
   const locks = (second: string) => pair(1, ":acquire", "[:a nil]") + pair(2, ":acquire", `[${second} nil]`);
@@ -166,7 +166,7 @@ test("EDN: pairs of key and value are found whatever the operations are", () => 
   assert.equal(verdict(alone("#{7}")), "linearizable set 2");
   assert.equal(verdict(alone("#{8}")), "not-linearizable set 2");
   const both = alone("[4 #{7}]") + pair(1, ":read", "[4 nil]", "#{7}");
-  assert.equal(verdict(both), "6: the result of read is no [key value] of its key");
+  assert.equal(verdict(both), "6: the result of read is not a [key value] pair for its key");
   const mixed = pair(0, ":acquire", "[:a nil]") + pair(0, ":release", "nil");
   assert.equal(verdict(mixed), "3: release names no key, but acquire of line 1 does: [key value]");
 });
@@ -190,7 +190,7 @@ test("a mutex: a held lock can't be acquired, unless its release may have happen
 const done = (process: number, name: string, called: string, returned = called) =>
   edn(`${process} :invoke ${name} :value ${called}`, `${process} :ok ${name} :value ${returned}`);
 
-test("a mutex that knows its owner: the process, or who is named", () => {
+test("the owner-aware mutex takes the owner from the argument, or else from the process", () => {
   const stolen = done(1, ":acquire", "nil") + done(2, ":release", "nil");
   assert.equal(verdict(stolen), "linearizable mutex 2");
   assert.equal(verdict(stolen, { model: "owner-aware-mutex" }), "not-linearizable owner-aware-mutex 2");
@@ -200,7 +200,7 @@ test("a mutex that knows its owner: the process, or who is named", () => {
   assert.equal(verdict(keyed, { model: "owner-aware-mutex" }), "linearizable owner-aware-mutex 3");
 });
 
-test("counters and sets are told apart by what their reads give", () => {
+test("model inference distinguishes counters from sets by their read results", () => {
   const counter = done(0, ":add", "2") + done(0, ":add", "3");
   assert.equal(verdict(counter + done(1, ":read", "nil", "5")), "linearizable counter 3");
   assert.equal(verdict(counter + done(1, ":read", "nil", "3")), "not-linearizable counter 3");
@@ -218,7 +218,7 @@ test("counters and sets are told apart by what their reads give", () => {
   assert.equal(verdict(keyed), "linearizable set 3");
 });
 
-test("a queue gives its values in order, unless it is said to have none", () => {
+test("the checker assumes a FIFO queue unless the unordered-queue model is selected", () => {
   const queue = done(0, ":enqueue", "1") + done(0, ":enqueue", "2") + done(1, ":dequeue", "nil", "2");
   assert.equal(verdict(queue), "not-linearizable fifo-queue 3");
   assert.equal(verdict(queue, { model: "unordered-queue" }), "linearizable unordered-queue 3");
@@ -230,20 +230,20 @@ test("a queue gives its values in order, unless it is said to have none", () => 
   assert.equal(verdict(empty + queue.replace(/2\}\n$/, "1}\n")), "linearizable fifo-queue 4");
 });
 
-test("operations are known however a language writes their names", () => {
+test("operation names are recognized regardless of case, punctuation and namespace", () => {
   const history = (seen: number) =>
     done(0, '"Put"', "1") + done(0, ":compareAndSet", "[1 2]") + done(1, ":client/Get", "nil", String(seen));
   assert.equal(verdict(history(2)), "linearizable cas-register 3");
   assert.equal(verdict(history(1)), "not-linearizable cas-register 3");
 });
 
-test("what is appended but no text makes a list", () => {
+test("appending a non-string value selects the list semantics of the transactions model", () => {
   const list = done(0, ":append", "[5 1]") + done(0, ":append", "[5 2]");
   assert.equal(verdict(list + done(1, ":read", "[5 nil]", "[5 [1 2]]")), "linearizable transactions 3");
   assert.equal(verdict(list + done(1, ":read", "[5 nil]", "[5 [2 1]]")), "not-linearizable transactions 3");
 });
 
-test("transactions without a name are told by their steps, in EDN and in JSON", () => {
+test("transactions without an operation name are recognized by their steps, in EDN and JSON", () => {
   const text = (seen: string) => `{:process 1, :type :invoke, :value [[:append x 1] [:r x]]}
     {:process 1, :type :ok, :value [[:append x 1] [:r x [${seen}]]]}`;
   assert.equal(verdict(text("1")), "linearizable transactions 1");
@@ -253,7 +253,7 @@ test("transactions without a name are told by their steps, in EDN and in JSON", 
   assert.equal(verdict('{"process":0,"type":"invoke","value":3}'), '1: "f", the operation, is missing or not a string');
 });
 
-test("transactions see the whole store at one moment", () => {
+test("the transactions model requires reads from a single snapshot", () => {
   const text = (seen: string) =>
     edn(
       "0 :invoke :txn :value [[:w :x 1] [:w :y 1]]",
@@ -265,7 +265,7 @@ test("transactions see the whole store at one moment", () => {
   assert.equal(verdict(text("nil")), "not-linearizable transactions 2");
 });
 
-test("a history begins with nothing, or with 0 where it shows that", () => {
+test("a register's initial value is nil unless the history implies 0", () => {
   const read = (value: string) => edn("0 :invoke :read :value nil", `0 :ok :read :value ${value}`);
   assert.equal(verdict(read("nil")), "linearizable register 1");
   assert.equal(verdict(read("0")), "linearizable register 1");
@@ -275,7 +275,7 @@ test("a history begins with nothing, or with 0 where it shows that", () => {
   assert.equal(verdict(read("0"), { initial: null }), "not-linearizable register 1");
 });
 
-test("a history begins with 0 where only an operation of unknown outcome shows that", () => {
+test("an initial value of 0 can be inferred from an operation with an unknown outcome", () => {
   const crashed = edn("0 :invoke :cas :value [0 3]", "0 :info :cas :value [0 3]");
   const read = (value: string) => edn("1 :invoke :read :value nil", `1 :ok :read :value ${value}`);
   assert.equal(verdict(crashed + read("3")), "linearizable cas-register 2");
@@ -288,7 +288,7 @@ test("a history begins with 0 where only an operation of unknown outcome shows t
   );
 });
 
-test("JSON lines: whole operations, or one event a line", () => {
+test("JSON lines: each line may be a complete operation or a single event", () => {
   const operations = (seen: string) =>
     [
       '{"process":"a","f":"put","key":"k","value":"1","call":0,"return":1.5}',
@@ -303,7 +303,7 @@ test("JSON lines: whole operations, or one event a line", () => {
   assert.equal(verdict(events), "linearizable register 1");
 });
 
-test("a trace of ours: its client events", () => {
+test("Keelson trace: client events are checked as a history", () => {
   const trace = (seen: string) =>
     [
       '{"type":"run","at":0,"format":"keelson-trace","version":0,"producer":"t","name":"n","seed":"1","replicas":[],"clients":["c"]}',
@@ -317,7 +317,7 @@ test("a trace of ours: its client events", () => {
   assert.equal(verdict(trace("w")), "not-linearizable key-value 2");
 });
 
-test("a trace of ours: a cas returns whether it swapped", () => {
+test("Keelson trace: the result of a cas says whether it swapped", () => {
   const trace = (result: string) =>
     [
       '{"type":"run","at":0,"format":"keelson-trace","version":0,"producer":"t","name":"n","seed":"1","replicas":[],"clients":["c"]}',
@@ -330,7 +330,7 @@ test("a trace of ours: a cas returns whether it swapped", () => {
   assert.equal(verdict(trace("swapped")), "not-linearizable key-value 2");
 });
 
-test("malformed histories are told by line", () => {
+test("malformed histories are reported with a line number", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["", /^1: the history is empty/],
     ["nothing here\n", /^1: no operation found/],
@@ -338,17 +338,17 @@ test("malformed histories are told by line", () => {
     ['// run 7\n[{"process":0}]', /^1: "\/\/ run 7" is neither JSON nor EDN/],
     ['# run 7\n{"process":0}', /^1: "# run 7" is neither JSON nor EDN/],
     ["; made by hand\nrun 7\n{:process 0}", /^2: "run 7" is neither JSON nor EDN/],
-    [log("0 :ok :read nil"), /^1: process 0 ends read without having begun it/],
-    [log("0 :invoke :read nil", "0 :invoke :read nil"), /^2: process 0 begins read while its read of line 1 is open/],
-    [log("0 :invoke :read nil", "0 :ok :write 1"), /^2: process 0 ends write, but began read in line 1/],
+    [log("0 :ok :read nil"), /^1: process 0 completes read without invoking it/],
+    [log("0 :invoke :read nil", "0 :invoke :read nil"), /^2: process 0 invokes read while its read from line 1 is still pending/],
+    [log("0 :invoke :read nil", "0 :ok :write 1"), /^2: process 0 completes write, but invoked read in line 1/],
     [log("0 :invoke :frobnicate nil"), /^1: operation "frobnicate" is unknown/],
-    [log("0 :invoke :read nil", "0 :done :read 1"), /^2: :done is no type of event/],
+    [log("0 :invoke :read nil", "0 :done :read 1"), /^2: :done is not an event type/],
     [log("0 :invoke :write 1", "0 :ok :write 1").replace("1\n", "[1\n"), /^1: "\[" is never closed/],
     ["[{:process 0 :type :invoke :f :read}\n{:process 0 :type", /^1: "\[" is never closed|^2: /],
     ["[{:process 0 :type :invoke}]", /^1: an operation has no :f/],
     ["[{:type :invoke :f :read}]", /^1: an operation has no :process/],
     ["[{:process 0 :f :read}]", /^1: an operation has no :type/],
-    ["[1 2]", /^1: expected a map/],
+    ["[1 2]", /^1: expected an operation map/],
     ["{:a}", /^1: a map has a key without a value/],
     ["[".repeat(5000), /^1: nested deeper/],
     ['{"process":1,"f":"read","call":2,"return":1}', /^1: "return" 1 is before "call" 2/],
@@ -360,12 +360,12 @@ test("malformed histories are told by line", () => {
   ];
   for (const [text, expected] of cases) assert.match(verdict(text), expected);
   const list = edn("0 :invoke :append :value 3 :key 1");
-  assert.match(verdict(list, { model: "key-value" }), /^1: an append to a key takes a text/);
+  assert.match(verdict(list, { model: "key-value" }), /^1: an append to a key takes a string/);
   const options = { model: "register" } as const;
-  assert.match(verdict(log("0 :invoke :cas [1 2]"), options), /^1: operation "cas" is none of model register/);
+  assert.match(verdict(log("0 :invoke :cas [1 2]"), options), /^1: operation "cas" is not supported by model register/);
 });
 
-test("a process that is used again after info is a new one", () => {
+test("a process ID that is reused after an :info event denotes a new process", () => {
   const text = log(
     "0 :invoke :write 1",
     "0 :info :write 1",

@@ -20,7 +20,7 @@ import { compare, SEED } from "./every-order.ts";
 const LIMITS = { stepsMax: 3_000_000 };
 const nothing = fc.constant(undefined);
 
-test("histories made from a true object are linearizable, and not with a value that was never written", () => {
+test("histories of a correct register are linearizable until a read is changed to an unwritten value", () => {
   const shapes = [
     { clients: 3, operations: 60, values: 3, reads: 0.4, cas: 0.3, unknown: 0 },
     { clients: 8, operations: 100, values: 5, reads: 0.4, cas: 0.3, unknown: 0.05 },
@@ -38,7 +38,7 @@ test("histories made from a true object are linearizable, and not with a value t
   }
 });
 
-test("a mutex: the verdict is that of trying every order", () => {
+test("the mutex model agrees with the brute-force checker", () => {
   compare<boolean, { readonly kind: "acquire" } | { readonly kind: "release" }, undefined>({
     model: mutexModel(),
     input: fc
@@ -49,7 +49,7 @@ test("a mutex: the verdict is that of trying every order", () => {
   });
 });
 
-test("a key with appends and deletions: the verdict is that of trying every order", () => {
+test("the key-value model with appends and deletes agrees with the brute-force checker", () => {
   const text = fc.constantFrom("1", "2");
   const held = fc.constantFrom(undefined, "1", "2", "12", "21");
   const key = fc.constant("k");
@@ -78,7 +78,7 @@ test("a key with appends and deletions: the verdict is that of trying every orde
   });
 });
 
-test("whatever a file holds, it gets a verdict or a line and a reason", () => {
+test("arbitrary input yields a verdict or a one-line parse error", () => {
   const pieces = fc.constantFrom(
     ...[
       "{",

@@ -62,7 +62,7 @@ const renamed = (record: Fields, { from, to }: { readonly from: string; readonly
   Object.fromEntries(Object.entries(record).map(([name, value]) => [name === from ? to : name, value]));
 
 for (const { name, records, write, firstLine } of FORMATS) {
-  test(`${name}: any misspelt field, in one record or in all, is refused or leaves the verdict as it was`, () => {
+  test(`${name}: a misspelt field is either rejected or does not change the verdict`, () => {
     for (const history of [records("1"), records("9")]) {
       const right = verdict(write(history));
       assert.deepEqual(warnings(write(history)), []);
@@ -83,7 +83,7 @@ for (const { name, records, write, firstLine } of FORMATS) {
     }
   });
 
-  test(`${name}: a misspelt result is refused with its line and its name`, () => {
+  test(`${name}: a misspelt result field is rejected with its line and name`, () => {
     const history = records("1");
     const last = history.at(-1) ?? {};
     const from = "output" in last ? "output" : "value";
@@ -116,7 +116,7 @@ test("a misspelt return can't make an impossible history pass", () => {
   ]);
 });
 
-test("an error about a missing field names the unknown ones of its record", () => {
+test("the error for a missing field lists the record's unknown fields", () => {
   assert.equal(
     verdict(jsonLines([renamed(WRITE, { from: "call", to: "start" })])),
     '1: "call", the time of the call, is missing; it has the unknown field "start"',
@@ -124,14 +124,14 @@ test("an error about a missing field names the unknown ones of its record", () =
   assert.match(verdict("{:process 0 :typ :invoke :f :read}"), /^1: an operation has no :type.*unknown field :typ$/);
 });
 
-test("a misspelt optional field is refused", () => {
+test("a misspelt optional field in a history is rejected", () => {
   assert.match(verdict(jsonLines([{ ...WRITE, outcom: "fail" }])), /^1: unknown field "outcom", and no "outcome"/);
   assert.match(verdict(jsonLines([{ ...WRITE, kye: "a" }])), /^1: unknown field "kye", and no "key"/);
   assert.match(verdict("{:process 0 :type :invoke :f :inc :vaule 5}"), /^1: unknown field :vaule, and no :value/);
   assert.match(verdict('{:process 0 :type :invoke :f :write "value" 5}'), /^1: unknown field "value", and no :value/);
 });
 
-test("the result of a read is not taken from its value, nor taken for nil", () => {
+test("a read with its result in the value field is rejected instead of being treated as nil", () => {
   const read = renamed(READ, { from: "output", to: "value" });
   const refusal = '2: read takes no "value", and has no "output": write what it returned as "output"';
   assert.equal(verdict(jsonLines([WRITE, read])), refusal);
@@ -150,7 +150,7 @@ test("the result of a read is not taken from its value, nor taken for nil", () =
   ]);
 });
 
-test("a field that stands beside return and output elsewhere is no misspelling of them", () => {
+test("an unknown field is not treated as a misspelling if another record has both fields", () => {
   const history = [
     { process: "c", f: "read", call: -2, return: -1 },
     WRITE,
@@ -165,14 +165,14 @@ test("a field that stands beside return and output elsewhere is no misspelling o
   assert.match(verdict(jsonLines(results)), /^2: unknown field "result", and no "output"/);
 });
 
-test("the cause of a failure or a crash is no unknown field", () => {
+test("the error field of a failed or crashed operation causes no warning", () => {
   assert.deepEqual(warnings(jsonLines([WRITE, { process: "c", f: "write", value: 2, call: 4, error: "timeout" }])), []);
   const crashed = [...events("1"), { process: 2, type: "invoke", f: "get", key: "k" }];
   assert.deepEqual(warnings(edn([...crashed, { process: 2, type: "info", f: "get", error: "timeout" }])), []);
   assert.deepEqual(warnings(jsonLines([{ ...WRITE, error: "timeout" }])), ['1: ignoring the unknown field "error"']);
 });
 
-test("a field with two values is refused", () => {
+test("a duplicate field with different values is rejected", () => {
   const twice = (second: string) => `{"process":"b:","f":"read","output":[1,{"a":2}],"call":2,"return":3,${second}}`;
   const refusal = '2: field "output" occurs twice with different values: remove one';
   assert.equal(verdict(`${jsonLines([WRITE])}\n${twice('"output" : 1')}`), refusal);
@@ -189,14 +189,14 @@ test("a history in which nothing returned gets a warning", () => {
   assert.deepEqual(warnings("[]"), [`0: the history has no operations, ${says}`]);
 });
 
-test("a trace of apps gets a verdict only if it has operations", () => {
+test("an application trace without client operations is rejected", () => {
   const run = RUN.replace("}", ',"programs":[{"name":"w1","kind":"app"}]}');
-  assert.match(verdict(run), /^0: the trace has the messages of apps, but no client operations to check/);
+  assert.match(verdict(run), /^0: the trace contains app messages, but no client operations to check/);
   const call = { type: "client-invoke", at: 1, operation: 1, client: "w1", name: "put", key: "k", value: "v" };
   assert.equal(readHistory(`${run}\n${JSON.stringify(call)}`).kind, "history");
 });
 
-test("events that a log or EDN skips get a warning, except those of the nemesis", () => {
+test("skipped events in Jepsen logs and EDN cause a warning, except for nemesis events", () => {
   const log = "INFO jepsen.util - 0 :invoke :write 1\nINFO jepsen.util - 0 :ok :write 1\n";
   const rows = "[0 :invoke :write 1]\n[0 :ok :write 1]\n";
   const cases: readonly (readonly [string, RegExp])[] = [
@@ -205,11 +205,11 @@ test("events that a log or EDN skips get a warning, except those of the nemesis"
     [`${log}INFO jepsen.util - c1 :invoke :read nil\nc1 :ok :read 9`, /^3: ignoring "c1 :invoke.*1 more like it/],
     [`${log}INFO my.test - 1 :invoke :read nil`, /^3: ignoring "INFO my.test/],
     [`${log}1 invoke :read nil`, /^3: ignoring "1 invoke/],
-    [`${log}1 :invoke :write :x 3`, /^3: ignoring what follows the value/],
+    [`${log}1 :invoke :write :x 3`, /^3: ignoring extra items after the value/],
     [`${log}1 :invoke :write 3\n1 :info :write 3 :timeout`, /^$/],
     [`${rows}[:nemesis :invoke :start nil]`, /^$/],
     [`${rows}[:c1 :invoke :read nil]`, /^3: ignoring a call of process :c1/],
-    [`${rows}[1 :invoke :write :x 3]`, /^3: ignoring what follows the value/],
+    [`${rows}[1 :invoke :write :x 3]`, /^3: ignoring extra items after the value/],
     [
       `${rows}{:process 1 :type :invoke :f :read :time #inst "2026-01-01"}`,
       /^3: ignoring :time, which is not a number/,
@@ -232,12 +232,12 @@ test("results and keys that the model doesn't read get a warning", () => {
     [[{ ...WRITE, f: "lock", value: null, output: false }], /^1: ignoring the result false of lock: it counts as/],
     [[{ ...cas, output: "false" }], /^1: ignoring the result "false" of cas/],
     [[{ ...WRITE, f: "contains", output: 1 }], /^1: ignoring the result 1 of contains: only true and false/],
-    [[{ ...WRITE, f: "add", key: "a" }, READ], /^2: read names no key, so it is checked apart from all keys$/],
+    [[{ ...WRITE, f: "add", key: "a" }, READ], /^2: read names no key, so it is checked separately from all keys$/],
   ];
   for (const [history, expected] of cases) assert.match(warnings(jsonLines(history)).join("\n"), expected);
 });
 
-test("a refused cas writes nothing: with [key value] pairs, and among transactions", () => {
+test("a failed cas writes nothing, with [key value] pairs and in the transactions model", () => {
   const write = { ...WRITE, value: ["k", 1] };
   const cas = { process: "a", f: "cas", value: ["k", [5, 6]], call: 2, return: 3 };
   assert.equal(verdict(jsonLines([write, { ...cas, output: ["k", false] }])), "linearizable cas-register 2");
@@ -249,7 +249,7 @@ test("a refused cas writes nothing: with [key value] pairs, and among transactio
     ]);
   assert.equal(verdict(amongTransactions(1)), "linearizable transactions 3");
   assert.equal(verdict(amongTransactions(6)), "not-linearizable transactions 3");
-  assert.match(warnings(amongTransactions(1)).join(), /^2: a refused cas among transactions/);
+  assert.match(warnings(amongTransactions(1)).join(), /^2: a failed cas among transactions/);
   const long = { ...WRITE, f: "txn", value: [["w", "k", 1, 2]] };
   assert.match(verdict(jsonLines([long])), /^1: step .* has more than three parts/);
 });
@@ -284,7 +284,7 @@ test("a cas may be written [key from to], in every format", () => {
   );
 });
 
-test("checkHistory refuses a misspelt return or output, and takes a history that went through JSON", () => {
+test("checkHistory rejects misspelt returned and output fields, and accepts a JSON round trip", () => {
   const check = (...history: readonly Fields[]) =>
     checkHistory({ model: registerModel(), history: JSON.parse(JSON.stringify(history)) }).verdict;
   const write = { process: "a", input: { kind: "write", value: 1 }, invokedAt: 0 };

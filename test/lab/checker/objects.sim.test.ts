@@ -43,9 +43,9 @@ function compareCounters(...deltas: readonly number[]): void {
   });
 }
 
-test("a counter that only grows: the verdict is that of trying every order", () => compareCounters(0, 1, 2));
+test("the counter model agrees with the brute-force checker for increments", () => compareCounters(0, 1, 2));
 
-test("a counter that also falls: the verdict is that of trying every order", () => compareCounters(1, 2, -1));
+test("the counter model agrees with the brute-force checker for increments and decrements", () => compareCounters(1, 2, -1));
 
 function compareSets(...kinds: readonly ("add" | "remove" | "contains")[]): void {
   const element = fc.constantFrom(1, 2, 3);
@@ -73,9 +73,9 @@ function compareSets(...kinds: readonly ("add" | "remove" | "contains")[]): void
   });
 }
 
-test("a set that only grows: the verdict is that of trying every order", () => compareSets("add"));
+test("the set model agrees with the brute-force checker for a grow-only set", () => compareSets("add"));
 
-test("a set with removals: the verdict is that of trying every order", () => compareSets("add", "remove", "contains"));
+test("the set model agrees with the brute-force checker with removals", () => compareSets("add", "remove", "contains"));
 
 function compareQueues(isOrdered: boolean): void {
   // The state lists all possible contents, because a dequeue that never returned may have removed any unordered value.
@@ -104,11 +104,11 @@ function compareQueues(isOrdered: boolean): void {
   });
 }
 
-test("an unordered queue: the verdict is that of trying every order", () => compareQueues(false));
+test("the unordered queue model agrees with the brute-force checker", () => compareQueues(false));
 
-test("a queue: the verdict is that of trying every order", () => compareQueues(true));
+test("the FIFO queue model agrees with the brute-force checker", () => compareQueues(true));
 
-test("a lock with owners: the verdict is that of trying every order", () => {
+test("the owner-aware mutex model agrees with the brute-force checker", () => {
   compare<CellValue, MutexInput, undefined>({
     model: mutexModel({ hasOwner: true }),
     input: fc.record({
@@ -123,7 +123,7 @@ test("a lock with owners: the verdict is that of trying every order", () => {
   });
 });
 
-test("a lost add may have taken effect, although a lost question about its element came first", () => {
+test("set: an indeterminate add may take effect after an indeterminate contains of the same element", () => {
   const history: Operation<SetInput, SetOutput>[] = [
     { process: "a", input: { kind: "contains", element: 2 }, invokedAt: 0, returned: undefined },
     { process: "b", input: { kind: "add", element: 2 }, invokedAt: 1, returned: undefined },
@@ -132,7 +132,7 @@ test("a lost add may have taken effect, although a lost question about its eleme
   assert.equal(checkHistory({ model: setModel(), history }).verdict, "linearizable");
 });
 
-test("what a lost dequeue emptied is gone, whatever is enqueued later", () => {
+test("unordered queue: a value removed by an indeterminate dequeue does not reappear after an enqueue", () => {
   const enqueue = (value: number, invokedAt: number, at: number): Operation<QueueInput, QueueOutput> => {
     return { process: "a", input: { kind: "enqueue", value }, invokedAt, returned: { at, output: undefined } };
   };
@@ -148,7 +148,7 @@ test("what a lost dequeue emptied is gone, whatever is enqueued later", () => {
 
 const LONG = { seed: "long", clients: 5, operations: 1000, unknown: 0.03 };
 
-test("a thousand operations on a counter and on a set, some of them crashed, take no time", () => {
+test("1,000 counter or set operations, some indeterminate, are checked within the step budget", () => {
   const counter = checkHistory({ model: counterModel(), history: counterHistory(LONG), stepsMax: 2_000_000 });
   assert.equal(counter.verdict, "linearizable");
   const history = setHistory(LONG);
@@ -163,7 +163,7 @@ test("a thousand operations on a counter and on a set, some of them crashed, tak
   assert.equal(checkHistory({ model: setModel(), history: lost }).verdict, "not-linearizable");
 });
 
-test("a queue that is filled and then emptied costs one step an operation, and a value taken twice is found", () => {
+test("a filled and drained queue is checked in one step per operation, and a duplicate dequeue is detected", () => {
   const history = queueHistory({ ...LONG, operations: 990, isFilledFirst: true });
   const right = checkHistory({ model: queueModel(), history });
   assert.equal(right.verdict, "linearizable");

@@ -6,7 +6,7 @@ import { verdict } from "./verdict.ts";
 
 const lines = (...objects: readonly string[]): string => `${objects.join("\n")}\n`;
 
-test("times in nanoseconds are exact, as numbers and as texts, in JSON and in EDN", () => {
+test("nanosecond timestamps are compared exactly, both as JSON numbers and as strings", () => {
   // A double holds multiples of 256 ns here: the read begins 40 ns after the write returned.
   const stale = (quote: string) =>
     lines(
@@ -26,7 +26,7 @@ test("times in nanoseconds are exact, as numbers and as texts, in JSON and in ED
   assert.match(verdict(backwards), /^1: "return" 1712345678000000100 is before "call" 1712345678000000101/);
 });
 
-test("ids of 64 bits are different values", () => {
+test("64-bit integer values in a history are not rounded", () => {
   const history = (id: string) =>
     lines(
       '{"process":0,"f":"write","value":7205759403792793601,"call":0,"return":1}',
@@ -49,7 +49,7 @@ function joined(stamp: (index: number) => string, seen = 1): string {
   );
 }
 
-test("files of several clients are joined by :index, or by :time", () => {
+test("concatenated client histories are ordered by :index or :time", () => {
   const stamps: readonly ((index: number) => string)[] = [
     (index) => `:index ${index} :time ${100 * index}`,
     (index) => `:index ${index}`,
@@ -69,8 +69,8 @@ test("files of several clients are joined by :index, or by :time", () => {
   assert.equal(verdict(json), "linearizable register 3");
 });
 
-test("joined files whose order can't be determined are refused", () => {
-  assert.match(verdict(joined((index) => `:index ${index % 4}`)), /^3: :index goes back here/);
+test("concatenated histories are rejected if their order cannot be determined", () => {
+  assert.match(verdict(joined((index) => `:index ${index % 4}`)), /^3: :index decreases here/);
   // Two runs, each of which begins at 0.
   const run = (value: number) =>
     lines(
@@ -79,13 +79,13 @@ test("joined files whose order can't be determined are refused", () => {
     );
   assert.match(
     verdict(run(1) + run(2)),
-    /^3: process 0 goes back in time after line 1; check histories of several runs/,
+    /^3: process 0 goes back in time after line 1; check each run separately/,
   );
   const trace = '{"type":"run","at":0,"format":"keelson-trace","version":1,"replicas":[],"clients":[]}\n';
   assert.match(verdict(trace + trace), /^2: a second run line/);
 });
 
-test("an index in order is the order, even where the clocks of processes differ a little", () => {
+test(":index takes precedence over :time when process clocks are skewed", () => {
   const history = lines(
     "{:index 0 :time 10 :process 0 :type :invoke :f :write :value 1}",
     "{:index 1 :time 30 :process 0 :type :ok :f :write :value 1}",

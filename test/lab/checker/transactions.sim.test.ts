@@ -71,15 +71,15 @@ const writes = (kind: "write" | "append", ...values: readonly CellValue[]) =>
     seen: fc.constant(null),
   });
 
-test("registers, some of whose values are never read: the verdict is that of trying every order", () => {
+test("transactions on registers with unread values agree with the brute-force checker", () => {
   compareSteps(fc.oneof(reads(null, 1, 2), writes("write", 1, 2, 3, 4)), 6);
 });
 
-test("lists that only grow: the verdict is that of trying every order", () => {
+test("transactions on append-only lists agree with the brute-force checker", () => {
   compareSteps(fc.oneof(reads(null, [1], [2], [1, 2], [2, 1]), writes("append", 1, 2, 3)), 6);
 });
 
-test("lists that are also written: the verdict is that of trying every order", () => {
+test("transactions that append to and overwrite lists agree with the brute-force checker", () => {
   compareSteps(
     fc.oneof(
       reads(null, [1], [1, 2], 2, [2, 1]),
@@ -106,7 +106,7 @@ const SHAPES = [
 ];
 
 for (const kind of ["append", "write"] as const) {
-  test(`hundreds of transactions that ${kind}, some of them crashed, cost a few steps each`, () => {
+  test(`hundreds of ${kind} transactions, some indeterminate, are checked in a bounded number of steps each`, () => {
     for (const shape of SHAPES) {
       for (let run = 0; run < 10; run++) {
         const history = transactionHistory({ ...shape, writes: kind, seed: `${kind}/${run}` });
@@ -139,7 +139,7 @@ function transaction(
   return { process: "p", input, invokedAt: from, returned: { at: to, output: steps.map(([, seen]) => seen) } };
 }
 
-test("keys that no transaction joins are parts of their own, also where one that crashed would join them", () => {
+test("keys that no transaction connects are checked separately, ignoring unobserved crashed transactions", () => {
   const write = (name: string): TransactionStep => ({ kind: "write", key: name, value: 1 });
   const read = (name: string): TransactionStep => ({ kind: "read", key: name });
   const history = [

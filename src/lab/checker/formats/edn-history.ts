@@ -38,7 +38,7 @@ interface Place {
 
 function* eventsOf(value: EdnValue, { line, skipped }: Place): Generator<HistoryEvent> {
   if (value.kind !== "map" && value.kind !== "vector" && value.kind !== "list") {
-    throw new HistoryFormatError(line, `expected a map of an operation, found ${excerpt(describeEdn(value))}`);
+    throw new HistoryFormatError(line, `expected an operation map, found ${excerpt(describeEdn(value))}`);
   }
   const place = { line: value.line, skipped };
   const fields = value.kind === "map" ? fieldsOf(value) : rowOf(value.items, place);

@@ -114,7 +114,7 @@ export class EdnReader {
       case "^": {
         this.#at += 1;
         this.#required("metadata");
-        return this.#required("the value that metadata is about");
+        return this.#required("the value after the metadata");
       }
       case "'":
       case "`":
@@ -126,7 +126,7 @@ export class EdnReader {
       case "]":
       case ")":
       case "}":
-        throw this.#error(`${excerpt(char)} closes nothing`);
+        throw this.#error(`${excerpt(char)} has no matching opening bracket`);
       default:
         return this.#plain(this.#token());
     }
@@ -227,7 +227,7 @@ export class EdnReader {
   #token(): string {
     const begin = this.#at;
     while (this.#at < this.#text.length && this.#meaning() === 0) this.#at += 1;
-    if (this.#at === begin) throw this.#error(`${excerpt(this.#text[begin] ?? "")} begins no value`);
+    if (this.#at === begin) throw this.#error(`${excerpt(this.#text[begin] ?? "")} cannot start a value`);
     return this.#text.slice(begin, this.#at);
   }
 

@@ -36,6 +36,6 @@ function firstDescent<T>(list: readonly T[], compare: (left: T, right: T) => num
 }
 
 function disorder(stamp: Stamp | undefined, name: "index" | "time"): HistoryFormatError {
-  const reason = `:${name} goes back here, and not every event has a :time; join histories of several clients by time`;
+  const reason = `:${name} decreases here, and not every event has a :time; merge the client histories in time order`;
   return new HistoryFormatError(stamp?.line ?? 1, reason);
 }

@@ -33,7 +33,7 @@ export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<H
     const match = EVENT.exec(said);
     if (match === null) {
       if (ALMOST_EVENT.test(said)) {
-        skipped.warnings.add("line", number, () => `ignoring ${excerpt(said)}: an event reads like "3 :ok :read 1"`);
+        skipped.warnings.add("line", number, () => `ignoring ${excerpt(said)}: expected an event like "3 :ok :read 1"`);
       }
       continue;
     }
@@ -54,7 +54,7 @@ export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<H
 
 function eventType(type: string, line: number): EventType {
   if (type === "invoke" || type === "ok" || type === "fail" || type === "info") return type;
-  throw new HistoryFormatError(line, `:${type} is no type of event; allowed: :invoke, :ok, :fail, :info`);
+  throw new HistoryFormatError(line, `:${type} is not an event type; allowed: :invoke, :ok, :fail, :info`);
 }
 
 interface LoggedEvent {

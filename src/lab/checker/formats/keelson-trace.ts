@@ -12,7 +12,7 @@ import type { SkippedInput } from "./skipped.ts";
 const CALL_FIELDS = ["type", "at", "operation", "client", "name", "key", "value"];
 const RETURN_FIELDS = [...CALL_FIELDS, "outcome", "revision", "replica", "detail"];
 const NO_CALLS =
-  "the trace has the messages of apps, but no client operations to check; open it with `keelson trace view`";
+  "the trace contains app messages, but no client operations to check; open it with `keelson trace view`";
 
 /** Whether the first JSON line identifies the file as a Keelson trace. */
 export function isTrace(first: JsonLine): boolean {

@@ -35,7 +35,7 @@ export function pairEvents(
       open.delete(event.process);
       operations[call.index] = ended({ call: call.event, invokedAt: call.at, end: event, returnedAt: at });
     } else if (event.type !== "info") {
-      throw new HistoryFormatError(event.line, `process ${event.process} ends ${event.name} without having begun it`);
+      throw new HistoryFormatError(event.line, `process ${event.process} completes ${event.name} without invoking it`);
     }
   }
   for (const { event, at, index } of open.values()) operations[index] = unfinished(event, at);
@@ -54,7 +54,7 @@ function withClock(operations: readonly RecordedOperation[], clock: readonly num
     const before = latest.get(process);
     const timed = { ...operation, invokedAt, returnedAt };
     if (invokedAt < (before?.returnedAt ?? before?.invokedAt ?? invokedAt)) {
-      const reason = `process ${process} goes back in time after line ${before?.line}; check histories of several runs one by one`;
+      const reason = `process ${process} goes back in time after line ${before?.line}; check each run separately`;
       throw new HistoryFormatError(line, reason);
     }
     if (returnedAt !== undefined && returnedAt < invokedAt) {
@@ -68,7 +68,7 @@ function withClock(operations: readonly RecordedOperation[], clock: readonly num
 function stillOpen(event: HistoryEvent, call: HistoryEvent): HistoryFormatError {
   return new HistoryFormatError(
     event.line,
-    `process ${event.process} begins ${event.name} while its ${call.name} of line ${call.line} is open`,
+    `process ${event.process} invokes ${event.name} while its ${call.name} from line ${call.line} is still pending`,
   );
 }
 
@@ -101,12 +101,12 @@ function ended({
   readonly returnedAt: number;
 }): RecordedOperation {
   if (end.name !== call.name) {
-    const reason = `process ${end.process} ends ${end.name}, but began ${call.name} in line ${call.line}`;
+    const reason = `process ${end.process} completes ${end.name}, but invoked ${call.name} in line ${call.line}`;
     throw new HistoryFormatError(end.line, reason);
   }
   if (end.key !== undefined && JSON.stringify(end.key) !== JSON.stringify(call.key)) {
-    const keys = `key ${excerpt(String(end.key))}, but began it with ${excerpt(String(call.key))}`;
-    throw new HistoryFormatError(end.line, `process ${end.process} ends ${end.name} with ${keys}`);
+    const keys = `key ${excerpt(String(end.key))}, but invoked it with ${excerpt(String(call.key))}`;
+    throw new HistoryFormatError(end.line, `process ${end.process} completes ${end.name} with ${keys}`);
   }
   const outcome = outcomeOf(end);
   return {

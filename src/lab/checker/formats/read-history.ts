@@ -129,7 +129,7 @@ function unknownFormat(text: string): HistoryFormatError {
       `${problem}; remove the text before the first operation, in line ${line}`,
     );
   }
-  return new HistoryFormatError(1, "no operation found: no Jepsen log, EDN, JSON lines or trace");
+  return new HistoryFormatError(1, "no operation found: expected a Jepsen log, EDN, JSON lines or a trace");
 }
 
 /**

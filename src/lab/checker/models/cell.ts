@@ -127,7 +127,7 @@ class CellMachine implements Machine {
   }
 
   describeState(state: number): string {
-    return state === this.#unseen ? "a text that nobody saw" : describeValue(this.#values[state]);
+    return state === this.#unseen ? "a string that was never read" : describeValue(this.#values[state]);
   }
 
   #growth(): StateGrowth {

@@ -45,14 +45,14 @@ const read: RegisterInput = { kind: "read" };
 const write = (value: number): RegisterInput => ({ kind: "write", value });
 const cas = (from: number, to: number): CasRegisterInput => ({ kind: "cas", from, to });
 
-test("register: a read sees the last write, and nothing before the first", () => {
+test("register: a read returns the last written value, or undefined before the first write", () => {
   assert.equal(checkRegister(operation("a", read, { at: 0, until: 1 })), "linearizable");
   const written = operation("a", write(1), { at: 0, until: 1 });
   assert.equal(checkRegister(written, operation("b", read, { at: 2, until: 3, output: 1 })), "linearizable");
   assert.equal(checkRegister(written, operation("b", read, { at: 2, until: 3 })), "not-linearizable");
 });
 
-test("register: once one read has seen a write, later reads do", () => {
+test("register: after one read observes a write, later reads must observe it too", () => {
   const history = (second: number) => [
     operation("a", write(1), { at: 0, until: 1 }),
     operation("a", write(2), { at: 2, until: 9 }),
@@ -75,20 +75,20 @@ test("register: values of different types differ", () => {
   assert.equal(checkRegister(written, operation("b", read, { at: 2, until: 3, output: "1" })), "linearizable");
 });
 
-test("compare-and-set: writes where the value is as expected, and only there", () => {
+test("compare-and-set: succeeds if and only if the current value matches", () => {
   assert.equal(checkCas(operation("a", cas(0, 1), { at: 0, until: 1, output: true })), "linearizable");
   assert.equal(checkCas(operation("a", cas(0, 1), { at: 0, until: 1, output: false })), "not-linearizable");
   assert.equal(checkCas(operation("a", cas(3, 1), { at: 0, until: 1, output: false })), "linearizable");
   assert.equal(checkCas(operation("a", cas(3, 1), { at: 0, until: 1, output: true })), "not-linearizable");
 });
 
-test("compare-and-set: of two from the same value only one succeeds", () => {
+test("compare-and-set: only one of two concurrent swaps from the same value succeeds", () => {
   const first = operation("a", cas(0, 1), { at: 0, until: 9, output: true });
   assert.equal(checkCas(first, operation("b", cas(0, 2), { at: 0, until: 9, output: true })), "not-linearizable");
   assert.equal(checkCas(first, operation("b", cas(0, 2), { at: 0, until: 9, output: false })), "linearizable");
 });
 
-test("compare-and-set: of unknown outcome it may have written or not", () => {
+test("compare-and-set: a swap with an unknown outcome may or may not take effect", () => {
   const lost = operation("a", cas(0, 1), { at: 0 });
   for (const output of [0, 1]) {
     assert.equal(checkCas(lost, operation("b", read, { at: 2, until: 3, output })), "linearizable", String(output));
@@ -100,7 +100,7 @@ const get = (key: string): KeyValueInput => ({ kind: "get", key });
 const put = (key: string, value: string): KeyValueInput => ({ kind: "put", key, value });
 const append = (key: string, value: string): KeyValueInput => ({ kind: "append", key, value });
 
-test("key-value: an absent key reads as the model says", () => {
+test("key-value: a get of a missing key returns the configured absent value", () => {
   const nothing = [operation<KeyValueInput, KeyValueOutput>("a", get("k"), { at: 0, until: 1 })];
   const empty = [operation("a", get("k"), { at: 0, until: 1, output: "" })];
   assert.equal(checkKeyValue(nothing).verdict, "linearizable");
@@ -121,7 +121,7 @@ test("key-value: keys do not influence each other", () => {
   assert.equal(result.parts, 2);
 });
 
-test("key-value: appends build one text, in an order that the times allow", () => {
+test("key-value: appends concatenate in an order that respects real time", () => {
   const history = (seen: string) => [
     operation("a", put("k", "x"), { at: 0, until: 1 }),
     operation("a", append("k", "a"), { at: 2, until: 9 }),
@@ -134,7 +134,7 @@ test("key-value: appends build one text, in an order that the times allow", () =
   assert.deepEqual(verdicts, [yes, yes, no, no, no]);
 });
 
-test("key-value: an append to an absent key begins with the empty text", () => {
+test("key-value: an append treats an absent key as an empty string", () => {
   const history = [
     operation("a", append("k", "x"), { at: 0, until: 1 }),
     operation("a", get("k"), { at: 2, until: 3, output: "x" }),
@@ -143,7 +143,7 @@ test("key-value: an append to an absent key begins with the empty text", () => {
   assert.equal(checkKeyValue(history, "").verdict, "linearizable");
 });
 
-test("a violation tells the legal order before it and the operation that cannot be placed", () => {
+test("a violation's explanation lists the legal prefix and the operation that cannot be linearized", () => {
   const stale = operation("0017", get("k"), { at: 20, until: 21.5, output: "old" });
   const result = checkKeyValue([
     operation("0015", put("k", "old"), { at: 0, until: 1 }),
@@ -159,15 +159,15 @@ test("a violation tells the legal order before it and the operation that cannot 
     result.violations[0]?.explanation,
     [
       'key "k": not linearizable: get("k") -> "old" by 0017 (20 .. 21.5) cannot be placed',
-      "the longest legal order found of what came before has 2 operations, from nothing:",
+      "the longest legal order found before it has 2 operations, from nothing:",
       '  put("k", "old") by 0015 (0 .. 1), then the value is "old"',
       '  put("k", "new") by 0016 (10 .. 11), then the value is "new"',
-      'no order that the times allow lets get("k") -> "old" take effect between its call and its return',
+      'no order that respects real time lets get("k") -> "old" take effect between its call and its return',
     ].join("\n"),
   );
 });
 
-test("a long violation shows the last operations only, and long values cut", () => {
+test("a violation's explanation shows only the last operations, and truncates long values", () => {
   const puts = Array.from({ length: 20 }, (_, index) =>
     operation("a", put("k", "v".repeat(100) + index), { at: index * 2, until: index * 2 + 1 }),
   );
@@ -179,7 +179,7 @@ test("a long violation shows the last operations only, and long values cut", () 
   assert.ok(lines.every((line) => line.length < 200));
 });
 
-test("a history whose times make no sense is refused, naming the operation", () => {
+test("checkHistory rejects invalid timestamps and names the operation", () => {
   const backwards = operation("a", write(1), { at: 5, until: 4 });
   assert.throws(() => checkRegister(operation("a", read, { at: 0, until: 1 }), backwards), {
     name: "RangeError",

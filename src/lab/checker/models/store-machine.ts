@@ -163,7 +163,7 @@ export class StoreMachine implements Machine {
     const described = (this.#stores[state] ?? []).map((value, key) => {
       const { name, values, isWritten } = this.#keys[key] ?? { name: "", values: undefined, isWritten: true };
       if (value >= 0) return `${describeValue(name)}: ${describeValue(this.#plain(values?.valueOf(value) ?? []))}`;
-      if (isWritten || lastSeen(value) === 0) return `${describeValue(name)}: a value that nobody saw`;
+      if (isWritten || lastSeen(value) === 0) return `${describeValue(name)}: a value that was never read`;
       const seen = describeValue(this.#plain(values?.valueOf(lastSeen(value)) ?? []));
       return `${describeValue(name)}: ${seen} and more`;
     });

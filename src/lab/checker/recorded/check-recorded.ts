@@ -311,12 +311,12 @@ function originOf<Input, Output>(
   origins: ReadonlyMap<Operation<Input, Output>, RecordedOperation>,
 ): RecordedOperation {
   const origin = origins.get(operation);
-  if (origin === undefined) throw new RangeError("an operation that was not in the history");
+  if (origin === undefined) throw new RangeError("the operation is not in the recorded history");
   return origin;
 }
 
 function blockedLines({ line, returnLine }: RecordedOperation): string {
   return returnLine === undefined || returnLine === line
-    ? `it is in line ${line}`
-    : `it is in lines ${line} and ${returnLine}`;
+    ? `the operation is in line ${line}`
+    : `the operation is in lines ${line} and ${returnLine}`;
 }

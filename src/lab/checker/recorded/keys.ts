@@ -70,7 +70,7 @@ function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOpera
   const stranger = results.find((operation) => !hasPairOfKey(operation));
   if (stranger !== undefined && results.some(hasPairOfKey)) {
     const { returnLine, line, name } = stranger.recorded;
-    throw new HistoryFormatError(returnLine ?? line, `the result of ${name} is no [key value] of its key`);
+    throw new HistoryFormatError(returnLine ?? line, `the result of ${name} is not a [key value] pair for its key`);
   }
   return operations.map((operation) => {
     const { recorded, verb } = operation;

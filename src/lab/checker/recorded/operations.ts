@@ -47,7 +47,7 @@ export function keyValueOperation(operation: KeyedOperation): Operation<KeyValue
     case "write":
       return timed(recorded, { kind: "put", key, value: plainValue(input) }, undefined);
     case "append":
-      if (typeof input !== "string") throw new HistoryFormatError(recorded.line, "an append to a key takes a text");
+      if (typeof input !== "string") throw new HistoryFormatError(recorded.line, "an append to a key takes a string");
       return timed(recorded, { kind: "append", key, value: input }, undefined);
     case "delete":
       return timed(recorded, { kind: "delete", key }, undefined);
@@ -84,7 +84,7 @@ export function counterOperation({
 }: KeyedOperation): Operation<CounterInput, CounterOutput> {
   if (verb === "read") {
     if (recorded.outcome === "ok" && typeof output !== "number" && output !== null && output !== undefined) {
-      throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a counter gives a number");
+      throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a counter must return a number");
     }
     return timed(recorded, { kind: "read" }, Number(output ?? 0));
   }
@@ -98,7 +98,7 @@ export function counterOperation({
 export function setOperation({ recorded, verb, input, output }: KeyedOperation): Operation<SetInput, SetOutput> {
   if (verb === "read") {
     if (recorded.outcome === "ok" && !isList(output) && output !== null && output !== undefined) {
-      throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a set gives a list or a set");
+      throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a set must return a list or a set");
     }
     return timed(recorded, { kind: "read" }, output ?? []);
   }
@@ -113,7 +113,7 @@ export function dequeuesOf(operation: KeyedOperation): readonly KeyedOperation[]
   if (recorded.outcome === "ok" && isList(output)) {
     return output.map((value) => ({ ...operation, verb: "dequeue", output: value }));
   }
-  throw new HistoryFormatError(recorded.line, "a drain needs the list of what it took: nobody knows how many are gone");
+  throw new HistoryFormatError(recorded.line, "a drain must complete and return the list of values that it removed");
 }
 
 /** An operation on a queue. */

@@ -11,7 +11,7 @@ function pageOf(title: string, lines: readonly object[]): string {
   return timelinePage(result.violations[0], { title });
 }
 
-test("the page has a bar for each operation, from its call to its return", () => {
+test("the timeline page has a bar for each operation, from its call to its return", () => {
   const page = pageOf("stale", [
     { process: "a", f: "write", value: 1, call: 0, return: 10 },
     { process: "b", f: "read", output: 7, call: 20, return: 30 },
@@ -30,7 +30,7 @@ test("the page has a bar for each operation, from its call to its return", () =>
   assert.match(page, /<tr><td>1<\/td><td>a<\/td><td>write\(1\)<\/td><td>1<\/td><\/tr>/);
 });
 
-test("no text of the history becomes markup, and the page loads nothing", () => {
+test("the timeline page escapes HTML in the history and loads no external resources", () => {
   const markup = '"><script>alert(1)</script>';
   const page = pageOf(markup, [
     { process: markup, f: "put", key: markup, value: markup, call: 0, return: 1 },

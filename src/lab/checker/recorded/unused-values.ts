@@ -24,7 +24,7 @@ export function unusedValues(
   }
   for (const { recorded, verb, key } of operations) {
     if (!hasKeys || key !== undefined || verb === "txn") continue;
-    warnings.add("key", recorded.line, () => `${recorded.name} names no key, so it is checked apart from all keys`);
+    warnings.add("key", recorded.line, () => `${recorded.name} names no key, so it is checked separately from all keys`);
   }
   for (const operation of successful) {
     if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);
@@ -59,7 +59,7 @@ function warnOfResult({ recorded, verb, output }: KeyedOperation, warnings: Warn
     warnings.add(
       "refused",
       returnLine,
-      () => `a refused ${name} among transactions is checked only as having no effect`,
+      () => `a failed ${name} among transactions is checked only as having no effect`,
     );
     return;
   }

@@ -120,7 +120,7 @@ export function requireKnown(operations: readonly VerbedOperation[], model: Mode
   const { line, name } = stranger.recorded;
   throw new HistoryFormatError(
     line,
-    `operation ${excerpt(name)} is none of model ${model}: ${KNOWN_TO[model].join(", ")}`,
+    `operation ${excerpt(name)} is not supported by model ${model}; supported: ${KNOWN_TO[model].join(", ")}`,
   );
 }
 

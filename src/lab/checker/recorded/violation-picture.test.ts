@@ -12,7 +12,7 @@ function pictureIn(...lines: readonly object[]) {
   return pictureOf(result.violations[0], result);
 }
 
-test("operations of one process that overlap have rows of their own", () => {
+test("the violation timeline puts overlapping operations of one process in separate rows", () => {
   const { rows, operations } = pictureIn(
     { process: "b", f: "write", value: 1, call: 0, return: 9 },
     { process: "b", f: "write", value: 2, call: 2, return: 4 },

@@ -7,7 +7,7 @@ import { ConfigurationSet } from "./configurations.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-test("a configuration is new exactly once, wherever a walk places and removes operations", () => {
+test("ConfigurationSet reports each configuration as new exactly once during a random walk", () => {
   const closed = 70;
   const open = 40;
   const toggle = fc.record({
@@ -60,14 +60,14 @@ function toggleRow(
   if (row.open) assert.equal(set.hasOpen(row.operation), members.has(row.operation));
 }
 
-test("many configurations are kept apart while the set grows", () => {
+test("ConfigurationSet keeps configurations distinct as its table grows", () => {
   const set = new ConfigurationSet({ closed: 32, open: 0, wordsMax: 1 << 24 });
   for (let state = 0; state < 100_000; state++) assert.equal(set.add(state), true);
   for (let state = 0; state < 100_000; state++) assert.equal(set.add(state), false);
   assert.equal(set.size, 100_000);
 });
 
-test("a set says that it is full before it exceeds its memory", () => {
+test("ConfigurationSet reports that it is full before exceeding its memory limit", () => {
   const set = new ConfigurationSet({ closed: 32, open: 0, wordsMax: 1000 });
   let added = 0;
   for (; !set.isFull; added++) set.add(added);

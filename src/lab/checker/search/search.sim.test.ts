@@ -195,7 +195,7 @@ function checkViolations<State, Input, Output>(
   }
 }
 
-test("the verdict on a register with compare-and-set is that of trying every order", () => {
+test("the checker agrees with brute force on compare-and-set register histories", () => {
   compare<unknown, CasRegisterInput, CasRegisterOutput>({
     model: casRegisterModel({ initial: 1 }),
     steps: casSteps,
@@ -204,7 +204,7 @@ test("the verdict on a register with compare-and-set is that of trying every ord
   });
 });
 
-test("the verdict on a key-value store is that of trying every order on the whole store", () => {
+test("per-key checking agrees with brute force on the whole key-value store", () => {
   compare<Readonly<Record<string, string>>, KeyValueInput, KeyValueOutput>({
     model: keyValueModel({ absent: "" }),
     steps: keyValueSteps,
@@ -213,7 +213,7 @@ test("the verdict on a key-value store is that of trying every order on the whol
   });
 });
 
-test("a model written as a specification gives the verdict of trying every order", () => {
+test("a model built with modelOf agrees with brute force", () => {
   const model = modelOf<readonly string[], KeyValueInput, KeyValueOutput>({
     name: "whole store",
     initialState: [],
@@ -265,7 +265,7 @@ function read(output: number, invokedAt: number, at: number): Operation<CasRegis
   return { process: "r", input: { kind: "read" }, invokedAt, returned: { at, output } };
 }
 
-test("the prefix of a violation is the longest order that was found before the operation that blocks", () => {
+test("a violation's prefix is the longest legal order found before the blocked operation", () => {
   const never = read(9, 0, 10);
   const result = checkHistory({ model: casRegisterModel(), history: [never, write(1, 1, 20), write(2, 2, 20)] });
   assert.ok(result.verdict === "not-linearizable");
@@ -273,8 +273,8 @@ test("the prefix of a violation is the longest order that was found before the o
   assert.equal(result.violations[0]?.prefix.length, 2);
 });
 
-test("a budget that runs out is unknown, never a pass", () => {
-  // Which of the appends came first shows only at the end.
+test("exhausting the step budget gives the verdict unknown", () => {
+  // Only the final read reveals the order of the appends.
   const history = Array.from({ length: 8 }, (_, index) => append("k", String(index), 0, 10));
   const model = keyValueModel();
   const right = [...history, get("k", "76543210", 11, 12)];
@@ -287,7 +287,7 @@ test("a budget that runs out is unknown, never a pass", () => {
   }
 });
 
-test("who asks may stop a check, which is then unknown", () => {
+test("shouldStop aborts a check with the verdict unknown", () => {
   const history = [
     ...Array.from({ length: 8 }, (_, index) => append("k", String(index), 0, 10)),
     get("k", "x", 11, 12),
@@ -296,7 +296,7 @@ test("who asks may stop a check, which is then unknown", () => {
   assert.deepEqual(result.verdict === "unknown" && result.reason, 'key "k": no verdict within the time given');
 });
 
-test("memory that runs out is unknown, and says so", () => {
+test("exhausting the memory budget gives the verdict unknown and names the limit", () => {
   const history = [write(1, 0, 10), write(2, 0, 10), read(1, 11, 12)];
   const result = checkHistory({ model: casRegisterModel(), history, bytesMax: 64 });
   assert.deepEqual(
@@ -314,7 +314,7 @@ test("an operation of unknown outcome may take effect long after its call, or ne
   assert.equal(back.verdict, "not-linearizable", "it takes effect at most once, and stays");
 });
 
-test("a write of unknown outcome is of use where it overwrites another one unseen", () => {
+test("the search considers a write with an unknown outcome that overwrites an unobserved write", () => {
   const cas = {
     process: "p",
     input: { kind: "cas", from: 1, to: 3 },
@@ -334,7 +334,7 @@ test("operations of unknown outcome with the same effect are tried once", () => 
   assert.ok(result.steps < 100, `${result.steps} steps`);
 });
 
-test("a long history with little overlap costs a few steps an operation", () => {
+test("checking a long history with little concurrency takes a few steps per operation", () => {
   const count = 20_000;
   const history = Array.from({ length: count }, (_, index) =>
     index % 2 === 0 ? write(index, index * 2, index * 2 + 1) : read(index - 1, index * 2, index * 2 + 1),
@@ -344,8 +344,8 @@ test("a long history with little overlap costs a few steps an operation", () => 
   assert.ok(result.steps <= 3 * count, `${result.steps} steps`);
 });
 
-test("dozens of clients that append to one text cost a few steps an operation", () => {
-  // All calls of a round overlap; what was appended shows only after it, and half of it is overwritten unseen.
+test("checking 30 concurrent appends to one key takes a bounded number of steps per operation", () => {
+  // The appends of a round overlap, and a final read reveals their order. One more append is overwritten unobserved.
   const rounds = 40;
   const history = Array.from({ length: rounds }, (_, round) => {
     const [begin, end] = [10 * round, 10 * round + 5];
@@ -371,7 +371,7 @@ test("a deletion may come between two appends that no read saw", () => {
   assert.equal(checkHistory({ model: keyValueModel(), history }).verdict, "linearizable");
 });
 
-test("a violation in one part outweighs an unknown other part", () => {
+test("a violation on one key takes precedence over an unknown verdict on another key", () => {
   const hard = Array.from({ length: 30 }, (_, index) => append("hard", String(index), 0, 100));
   const together = hard.map((_, index) => String(29 - index)).join("");
   const history = [...hard, get("hard", together, 101, 102), put("easy", "1", 0, 1), get("easy", "2", 2, 3)];
