@@ -5,25 +5,25 @@ import { Heartbeats, type RunState, type SendEvent, type TraceEvent } from "../t
 /** The events to select. An undefined field matches everything. */
 export interface EventFilter {
   readonly nodes?: readonly string[] | undefined;
-  /** Kinds of events, or types of messages. */
+  /** Matches event types as well as message types. */
   readonly types?: readonly string[] | undefined;
-  /** Types of messages alone. */
+  /** Matches message types only. */
   readonly messages?: readonly string[] | undefined;
   readonly terms?: { readonly from: number; readonly to: number } | undefined;
   readonly keys?: readonly string[] | undefined;
-  /** In ms since the run began, both included. */
+  /** The inclusive time range, in ms since the start of the run. */
   readonly fromMs?: number | undefined;
   readonly toMs?: number | undefined;
   /** Includes heartbeats and routine events. */
   readonly all: boolean;
 }
 
-/** "heartbeat": the event matches the filter, but is only counted. */
+/** How to treat an event. "heartbeat" means that the event matches the filter, but is counted instead of printed. */
 export type FilterDecision = "print" | "heartbeat" | "hide";
 
 interface Sent {
   readonly send: SendEvent;
-  /** A heartbeat, or the answer to one. */
+  /** Whether the message is a heartbeat or a heartbeat response. */
   readonly isQuiet: boolean;
 }
 
@@ -33,16 +33,16 @@ export class EventSelector {
   /** Messages in flight. Their deliver and drop events don't repeat the term or the body. */
   readonly #sends = new Map<number, Sent>();
   readonly #heartbeats = new Heartbeats();
-  /** Operations on the keys that were asked for. */
+  /** The operations on the selected keys. */
   readonly #operations = new Set<number>();
-  /** Requests about them, by the id that their messages carry. */
+  /** The message IDs (`MID`) of the requests for the selected keys. */
   readonly #requests = new Set<string>();
 
   constructor(filter: EventFilter) {
     this.#filter = filter;
   }
 
-  /** Decides on the next event. `state` is the run's state after it. */
+  /** Applies the filter to the next event. `state` is the state of the run after that event. */
   judge(event: TraceEvent, state: RunState): FilterDecision {
     const sent = this.#sendOf(event);
     const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = this.#filter;
@@ -136,7 +136,7 @@ function isAbout(event: TraceEvent, nodes: readonly string[]): boolean {
   return !("replica" in event) || event.replica === undefined || nodes.includes(event.replica);
 }
 
-/** The term that an event is about: that of the message, or else the one that its sender or its replica has. */
+/** Returns the term of an event's message, or else the current term of its sender or replica. */
 function termOf(
   event: TraceEvent,
   { sent, state }: { readonly sent: Sent | undefined; readonly state: RunState },

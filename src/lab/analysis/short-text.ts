@@ -59,14 +59,14 @@ function fallbackText({ progress, lastIndex }: StateEvent): string {
   return lastIndex === undefined ? "state" : `last ${lastIndex}`;
 }
 
-/** A timer: "election timer fires". */
+/** A timer event: "⏱ election fires". */
 export function timerText({ timer, action, due }: TimerEvent): string {
   if (action === "fire") return `⏱ ${timer} fires`;
   if (action === "cancel") return `⏱ ${timer} off`;
   return due === undefined ? `⏱ ${timer} set` : `⏱ ${timer} at ${(due / 1000).toFixed(3)}`;
 }
 
-/** A clock that goes wrong: "clock rate 1.1, jumps 50 ms". */
+/** A clock fault: "clock rate 1.1, jumps 50 ms". */
 export function clockText({ rate, jumpMs }: ClockEvent): string {
   const words = [
     rate === undefined ? undefined : `rate ${rate}`,
@@ -125,7 +125,7 @@ function valueText(value: JsonValue): string {
   return text.length <= CHARACTERS_MAX ? text : `${text.slice(0, CHARACTERS_MAX - 4)}…`;
 }
 
-/** The key of a probe, and its answer. */
+/** The key of a probe read, and the response. */
 export function probeText({ key, outcome, value, replica }: ProbeEvent): string {
   if (outcome === "unanswered") return `get ${key}: no answer`;
   return `get ${key}: ${replica} returned ${value === undefined ? "no value" : JSON.stringify(value)}`;

@@ -51,7 +51,7 @@ export interface TraceStatistics {
   /** The message counts of each link, keyed by "from/to". */
   readonly links: Readonly<Record<string, MessageCounts>>;
   readonly drops: Readonly<Record<string, number>>;
-  /** How often a replica stood for election, pre-votes not counted. */
+  /** The number of times that a replica became a candidate. Pre-votes are not counted. */
   readonly elections: number;
   readonly preElections: number;
   readonly highestTerm: number | undefined;

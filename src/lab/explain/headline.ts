@@ -12,7 +12,7 @@ import { code, type Phrase, say } from "./text/phrase.ts";
 import { count, durationText, entryName, listText, seconds } from "./text/words.ts";
 import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
 
-/** An entry that stays uncommitted for longer is mentioned: messages and disks take milliseconds. */
+/** The headline mentions an entry that stays uncommitted for this long. Replication normally takes milliseconds. */
 const LONG_MS = 1000;
 
 export interface Headline {

@@ -37,7 +37,7 @@ function summarizeOrder(operations: readonly TracedOperation[]): OrderSummary | 
   return { operations: before.map(named), misfit: named(misfit), reason: whyMisfit(operations, misfit) };
 }
 
-/** The operations as a trace of their own, as the checker reads it. */
+/** Serializes the operations as a trace for the checker, and records the line of each invocation in `begun`. */
 function historyText(operations: readonly TracedOperation[], begun: Map<number, TracedOperation>): string {
   const events = operations
     .flatMap((operation) => [

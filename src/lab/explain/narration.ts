@@ -125,7 +125,7 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
   if (role !== undefined) lines.push(...roleLines(recording, event, number));
   for (const change of log) {
     if (change.kind !== "append" || change.entries.length === 0) continue;
-    // A second leader of a term gives its entries the index and term of known ones.
+    // If a bug elects a second leader in the same term, its new entries reuse the index and term of known entries.
     const { role: now, term } = recording.transitions.roleStateAfter(replica, number);
     const own = change.entries.filter(
       (entry) => recording.entries.origin(entry)?.event === number || (now === "leader" && entry.term === term),

@@ -8,7 +8,7 @@ import { durationText } from "./text/words.ts";
 /** At most this many moments of each kind are listed. */
 const KIND_MAX = 4;
 
-/** Times without a leader, with two leaders, the slowest answer, broken rules; in order of time. */
+/** Lists periods with no leader or several leaders, the slowest response, and violations, in chronological order. */
 export function notableMoments(recording: Recording): readonly NarrationLine[] {
   const periods = leaderPeriods(recording);
   const led = periods.findIndex(({ leaders }) => leaders.length > 0);
@@ -28,7 +28,7 @@ interface Leader {
   readonly term: number | undefined;
 }
 
-/** A time in which the same replicas called themselves leaders. */
+/** A period during which the same set of replicas considered themselves leaders. */
 interface Period {
   readonly event: number;
   readonly from: number;

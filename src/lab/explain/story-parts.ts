@@ -3,7 +3,7 @@ import type { Phrase } from "./text/phrase.ts";
 import type { ExplanationStep } from "./why/question.ts";
 
 export interface Story {
-  /** "Rule broken: fresh reads", "Wrong answer". */
+  /** A short label, such as "Rule broken: fresh reads". */
   readonly badge: string;
   /** "n1 returned an old value: v1, 162 ms after v2 was written". */
   readonly title: Phrase;
@@ -13,14 +13,14 @@ export interface Story {
   /** The steps that led to it, in order of time; at most five. */
   readonly steps: readonly StoryStep[];
   readonly toChange?: { readonly text: Phrase; readonly rule?: string };
-  /** The operations in their only legal order, and the one that fits nowhere. */
+  /** A legal order of the operations, up to the operation that cannot be linearized. */
   readonly order?: OrderSummary;
   /** Instructions for reporting state; set when the replicas report none. */
   readonly toSeeMore?: { readonly text: Phrase; readonly program: string };
 }
 
 export interface StoryStep extends ExplanationStep {
-  /** One or two words for the panel's head: "Cut", "New leader". */
+  /** One or two words for the panel's heading: "Partition", "New leader". */
   readonly name: string;
   /** The time to show, in ms. */
   readonly from: number;
@@ -29,8 +29,8 @@ export interface StoryStep extends ExplanationStep {
 
 export interface OrderSummary {
   readonly operations: readonly { readonly operation: number; readonly text: Phrase }[];
-  /** The operation that fits nowhere in the order. */
+  /** The operation that cannot be linearized. */
   readonly misfit: { readonly operation: number; readonly text: Phrase };
-  /** "v2 was read before". */
+  /** The reason, such as "cannot be placed: v2 was written before". */
   readonly reason: Phrase;
 }

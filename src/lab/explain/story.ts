@@ -7,7 +7,7 @@ import type { Story } from "./story-parts.ts";
 import { code, say } from "./text/phrase.ts";
 import { violationStory } from "./violation/violation-story.ts";
 
-/** Undefined when nothing is broken. */
+/** Explains a failed run. Returns undefined if no failure was found. */
 export function story(recording: Recording): Story | undefined {
   const found = recording.isOfCourse
     ? courseStory(recording)
@@ -16,7 +16,7 @@ export function story(recording: Recording): Story | undefined {
   return { ...found, toSeeMore: TO_SEE_MORE };
 }
 
-/** The story of the first non-linearizable answer, for a producer that doesn't check answers itself. */
+/** Explains the first non-linearizable response, for traces whose producer does not check linearizability. */
 function wrongAnswerStory(recording: Recording): Story | undefined {
   const { run, operations } = recording;
   if (run?.producer === SIMULATOR || operations.all.length > CHECKED_MAX) return undefined;
@@ -29,7 +29,9 @@ function wrongAnswerStory(recording: Recording): Story | undefined {
   return violationStory(recording, { event: returnedEvent, violation });
 }
 
-/** The first cause of a course run that did not pass. Advice that rests on a guess says so. */
+/**
+ * Explains the first diagnosed cause of a course run that did not pass. Advice that is based on a guess is labelled.
+ */
 function courseStory(recording: Recording): Story | undefined {
   const { verdict, causes } = diagnose(recording);
   const [cause] = causes;
@@ -49,7 +51,7 @@ function courseStory(recording: Recording): Story | undefined {
   };
 }
 
-/** This producer checks all answers itself, and reports violations in the trace. */
+/** This producer checks linearizability itself, and reports violations in the trace. */
 const SIMULATOR = "keelson simulator";
 
 /** Histories with more operations than this aren't checked: it would take too long. */

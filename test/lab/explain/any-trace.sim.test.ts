@@ -1,6 +1,6 @@
-// Explanations of any trace, wherever it begins: always sentences, never exceptions.
+// Tests that any trace, even a partial one, can be explained without exceptions or malformed text.
 //
-//   KEELSON_SEED=17   begins with this seed
+// Set KEELSON_SEED to choose the first seed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// Spare machines are no members, and don't count towards a majority.
+// Tests that spare machines in a trace are not members, and don't count towards a majority.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventText, plainText } from "../../../src/lab/explain/index.ts";

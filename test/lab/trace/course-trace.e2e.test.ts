@@ -1,4 +1,4 @@
-// State lines that a replica in another language prints, and their way into the trace.
+// Tests that state lines printed by a Python replica end up in the trace.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";

@@ -1,5 +1,5 @@
-// docs/reference/trace-format.md: its examples are traces, it names what there is, and its expression is the one that
-// is used.
+// Tests that docs/reference/trace-format.md has valid examples and lists every event type and field, and that the
+// manual has the correct ShiViz expression.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

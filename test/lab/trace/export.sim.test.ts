@@ -1,4 +1,4 @@
-// `keelson trace export`: each output is held against the rules of its format, over whole runs with crashes and
+// Validates the output of `keelson trace export` against the rules of each format, for runs with crashes and
 // partitions.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// `keelson trace print` as a user calls it: what it shows, what filters leave, and what it says to mistakes.
+// Tests `keelson trace print` from the command line: its output, filters and error messages.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -25,7 +25,7 @@ function rows(text: string): readonly string[] {
     .map((line) => line.replaceAll(/ +/g, " ").trim());
 }
 
-/** What these flags show, without a process of its own. */
+/** Runs the command in this process, and returns its rows. */
 async function print(words: readonly string[]): Promise<readonly string[]> {
   const command = tracePrintCommand();
   command.action(() => {});

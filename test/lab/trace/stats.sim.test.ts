@@ -1,4 +1,4 @@
-// `keelson trace stats`: numbers that can be counted by hand, and that add up over whole runs.
+// Tests `keelson trace stats` against known counts for a small trace, and for consistent totals over whole runs.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// Traces in files: whatever is written is read back, from the start and from any keyframe, plain and gzipped.
+// Tests that plain and gzipped trace files can be read back, both from the start and from any keyframe.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -1,5 +1,4 @@
-// Traces for the tests: a small one by hand, and those of whole runs in virtual time; and the command line as a user
-// calls it.
+// Helpers for trace tests: a small fixed trace, traces of simulated runs, and a wrapper for `keelson trace`.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -26,7 +25,7 @@ export function keelsonTrace(
   return { status, stdout, stderr };
 }
 
-/** How a trace by hand begins. */
+/** The header event of the fixed trace. */
 export const RUN: RunEvent = {
   type: "run",
   at: 0,
@@ -84,7 +83,7 @@ export const SMALL: readonly TraceEvent[] = [
   { type: "violation", at: 260, rule: "linearizable", detail: "a stale read", oracle: "ghost" },
 ];
 
-/** Writes a trace to a file; gzipped if its name says so. */
+/** Writes a trace to a file, gzipped if the name ends in .gz. */
 export function writeTrace(file: string, events: readonly TraceEvent[], { keyframeEvents = 2000 } = {}): string {
   const trace = new TraceFile(file, { keyframeEvents });
   for (const event of events) trace.write(event);

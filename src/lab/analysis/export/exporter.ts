@@ -8,13 +8,13 @@ export interface SelectedEvent {
   readonly event: TraceEvent;
   /** The run's state after the event. The next event mutates it, so don't keep it. */
   readonly state: RunState;
-  /** For a client-return: the operation that it ends. */
+  /** For a client-return event, the operation that it completes. */
   readonly begun: ReturnType<RunState["openOperation"]>;
 }
 
 /** Converts a trace to another format, event by event. */
 export interface Exporter {
-  /** Takes the next event, the run event first, and returns the text that is complete. Throws ExportLimitError. */
+  /** Adds the next event, starting with the run event, and returns any finished output. Throws ExportLimitError. */
   add(selected: SelectedEvent): string;
   /** Returns the remaining text. */
   end(): string;

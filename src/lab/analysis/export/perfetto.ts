@@ -19,17 +19,17 @@ interface RoleSlice {
 }
 
 /**
- * Replicas become processes with three tracks: the role as slices, messages as slices with arrows from sending to
- * arrival, and all else. Commit and applied index are counters. Clients are the threads of one more process, their
- * operations slices.
+ * Each replica becomes a process with three tracks: its role, its messages (with an arrow from sender to receiver), and
+ * all other events. The commit index and the applied index become counters. Clients become the threads of a separate
+ * process, with one slice per operation.
  */
 export class PerfettoExporter implements Exporter {
   readonly #pids = new Map<string, number>();
   readonly #clients = new Set<string>();
   readonly #roles = new Map<string, RoleSlice>();
-  /** By process: when the last slice of the message track ends. Slices of a track must not overlap. */
+  /** The end time of the last message slice of each process. Slices of a track must not overlap. */
   readonly #messagesUntil = new Map<number, number>();
-  /** Where the slices of messages that may still arrive begin. */
+  /** The start times of recent send slices, by message ID. */
   readonly #sentAt = new RecentMessages<number>();
   readonly #lanes = new Map<string, Lane[]>();
   readonly #operations = new Map<number, { readonly lane: Lane; readonly name: string; readonly since: number }>();
@@ -198,7 +198,7 @@ function metadata(kind: string, place: { readonly pid: number; readonly tid?: nu
   return { ph: "M", name: kind, ...place, args: { name } };
 }
 
-/** Whole µs: the viewers' own unit. */
+/** Converts to whole microseconds, the time unit of the format. */
 function micros(ms: number): number {
   return Math.round(ms * 1000);
 }

@@ -1,4 +1,4 @@
-// A growable typed array. A million numbers take a few megabytes, and are read without an object each.
+// A growable typed array, which stores a million numbers in a few megabytes without allocating an object per row.
 
 type Numbers = Float64Array | Uint32Array | Uint16Array | Uint8Array;
 

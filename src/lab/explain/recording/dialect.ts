@@ -1,13 +1,13 @@
-// The dialect of a course run: the meaning of its messages, learned from their behaviour instead of their names.
+// Infers the "dialect" of a student's replica: which Raft RPC each message represents, judging by its behaviour.
 //
-// Names mislead: "vote" is the request in one replica and the answer in another. Raft's behaviour is the same in all of
+// Names mislead: "vote" is the request in one replica and the reply in another. Raft's behaviour is the same in all of
 // them. Messages with the same type and fields form a shape, and each shape is classified by what its messages do:
-//   forwarding     travels between the leader and the follower that a client asked, and is no part of Raft
+//   forwarding     travels between the leader and the follower that a client asked, and is not part of Raft
 //   vote request   introduces a term that no message had before
 //   vote           returns to a replica whose vote request is still open
 //   append         comes from a replica that calls itself the leader, and goes to several or carries puts
-//   its answer     returns to the sender of an append
-//   a yes          is the answer after which a candidate leads, or a leader acknowledges a put
+//   append reply   returns to the sender of an append
+//   success        is the reply after which a candidate becomes leader, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
 import type { Steps } from "../../../base/index.ts";
 import { courseNameOf, type TracedOperation } from "./operations.ts";
@@ -15,13 +15,13 @@ import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messag
 
 type Shape = readonly RecordedPeerMessage[];
 
-/** A request is answered within this time, or not at all. */
+/** The maximum time between a request and a message that can count as its response. */
 const ANSWER_MS = 2000;
 
 /** The copies of a broadcast are sent within this time. */
 const BROADCAST_MS = 20;
 
-/** A shape has a behaviour if this share of its messages shows it. */
+/** A shape has a behaviour if at least this fraction of its messages shows it. */
 const SHARES = {
   broadcast: 0.5,
   fromLeader: 0.9,
@@ -249,12 +249,13 @@ function broadcastsIn(peers: readonly RecordedPeerMessage[]): ReadonlySet<Record
   return found;
 }
 
-/** `request` is undefined when several fit. `isLast`: no other message has arrived on that link since the request. */
+/**
+ * The request that a message responds to. `request` is undefined if several match. `isLast` is true if no other message
+ * has arrived on the link since the request.
+ */
 type Pairing = Readonly<{ request: RecordedPeerMessage | undefined; isLast: boolean }>;
 
-/**
- * The messages that can answer a request, each with that request. `answersOnce`: a type answers a request at most once.
- */
+/** Pairs possible responses with their requests. With `answersOnce`, a request gets at most one response per type. */
 function* pair(
   peers: readonly RecordedPeerMessage[],
   { isRequest, answersOnce }: { isRequest: (message: RecordedPeerMessage) => boolean; answersOnce: boolean },
@@ -288,9 +289,9 @@ function* pair(
 const PAIRED_MAX = 16;
 
 /**
- * Learns which answers mean yes, where their names don't show it. The last answer that a candidate receives before it
- * leads, or a leader before it acknowledges a put, is usually a yes. If most of those have one wording, such as "reply,
- * r=1", that wording means yes, and "reply, r=0" means no.
+ * Learns which responses indicate success, if their field names don't show it. The last response that a candidate
+ * receives before it becomes leader, or that a leader receives before it acknowledges a put, is usually a success. If
+ * most of those look alike, such as "reply, r=1", then that form means success and "reply, r=0" means rejection.
  */
 function learnVerdicts(
   peers: readonly RecordedPeerMessage[],
@@ -306,7 +307,7 @@ function learnVerdicts(
     .flatMap(({ from, event }) => answers.findLast(({ to, arrived }) => to === from && arrived < event) ?? []);
   const [yes] = [...Map.groupBy(decisive, wordingOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
   if (yes === undefined || yes.isYes === false) return;
-  // After a split vote, the last answer may be a refusal. A few elections count only if the run's first answer agrees.
+  // After a split vote, the last response may be a rejection. With few elections, the run's first response must agree.
   if (kind === "vote" && decisive.length < ELECTIONS_MIN && wordingOf(answers[0] ?? yes) !== wordingOf(yes)) return;
   const isAlike = (answer: RecordedPeerMessage): boolean =>
     answer.label === yes.label && flags.get(answer)?.length === 1;
@@ -337,8 +338,8 @@ const OUTCOMES_MAX = 200;
 const ELECTIONS_MIN = 5;
 
 /**
- * The fields of each answer that can be its verdict: booleans, null, numbers that are only ever 0 or 1, and the
- * receiver's id.
+ * Finds the fields of each response that may indicate success: booleans, null, numbers that are only ever 0 or 1, and
+ * the receiver's ID.
  */
 function possibleVerdictFields(
   answers: readonly RecordedPeerMessage[],

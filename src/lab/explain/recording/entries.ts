@@ -1,7 +1,7 @@
 // The history of each log entry: its first appearance, its commit, and the disks that hold it.
 import type { RunState, RunView, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 
-/** An entry's first appearance in any log: its leader's. */
+/** The first appearance of an entry, in the log of the leader that created it. */
 export interface EntryOrigin {
   readonly entry: TraceEntry;
   readonly event: number;
@@ -58,7 +58,7 @@ export class EntryHistory {
     return this.#committedBy.get(event) ?? [];
   }
 
-  /** Takes a state event that was applied to `state`. */
+  /** Records a state event, which must already have been applied to `state`. */
   observe(state: RunState, { event, number }: { readonly event: StateEvent; readonly number: number }): void {
     for (const change of event.log ?? []) {
       if (change.kind !== "append") continue;

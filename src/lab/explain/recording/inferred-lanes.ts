@@ -16,14 +16,17 @@ const LIFE = { kill: "dead", crash: "dead", pause: "paused", resume: "resumed", 
 
 export type LifeEvent = Pick<Sign, "event" | "at" | "replica"> & { readonly type: keyof typeof LIFE };
 
-/** A change shows with the replica's next message, so a span may begin later than the role did. */
+/**
+ * Infers each replica's roles and terms over time. A change becomes visible only with the replica's next message, so a
+ * span may start later than the actual role.
+ */
 export function inferLanes(
   replicas: readonly string[],
   peers: readonly RecordedPeerMessage[],
   lifeEvents: readonly LifeEvent[],
 ): ReadonlyMap<string, Lane> {
-  // In an unreadable dialect only the `leader` field is left. It is useless if the first candidate already names
-  // itself.
+  // If no message could be classified, fall back to the `leader` field. That field is useless if the first candidate
+  // already names itself as the leader.
   const [first] = peers;
   const isUnread = peers.every(({ kind }) => kind === "other") && first?.fields.get("leader") !== first?.from;
   const signOf = isUnread ? signInEnvelope : signInMeaning;
@@ -72,7 +75,7 @@ function signInEnvelope({ fields, from }: RecordedPeerMessage): Pick<Sign, "role
   return { role: fields.get("leader") === from ? "leader" : "follower" };
 }
 
-/** A refusal may repeat the term of its request, and a pre-vote carries a term that no replica has entered. */
+/** A rejection may repeat the term of its request, and a pre-vote carries a term that no replica has entered. */
 function signInMeaning(message: RecordedPeerMessage): Pick<Sign, "role" | "term"> {
   const { kind, isYes, term, request, to, fields } = message;
   // A request that a follower forwards to its leader may be named like an append.

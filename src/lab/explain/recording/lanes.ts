@@ -3,7 +3,7 @@
 import { countWhile } from "../../../base/index.ts";
 import type { TraceRole } from "../../trace/index.ts";
 
-/** A time in which a replica's role and term stayed the same. */
+/** A period in which a replica's role and term stayed the same. */
 export interface LaneSpan {
   /** The event that began it. */
   readonly event: number;
@@ -19,7 +19,7 @@ export interface LaneSpan {
 export class Lane {
   readonly #spans: LaneSpan[] = [];
 
-  /** Without gaps, in order of time. */
+  /** Contiguous spans in chronological order. */
   get spans(): readonly LaneSpan[] {
     return this.#spans;
   }
@@ -34,7 +34,7 @@ export class Lane {
     return countWhile(this.#spans, ({ from }) => from <= ms) - 1;
   }
 
-  /** Takes the replica's role and term after an event. */
+  /** Records the replica's role and term after an event. */
   set({ event, at, role, term }: Pick<LaneSpan, "event" | "role" | "term"> & { readonly at: number }): void {
     const last = this.#spans.at(-1);
     if (last !== undefined && last.role === role && last.term === term) return;

@@ -2,7 +2,7 @@
 // them.
 import type { RunState, StateEvent, TraceMembership, TraceNodeId } from "../../trace/index.ts";
 
-/** A time with one membership, in ms; the last one ends at Infinity. */
+/** A period with one membership, in ms; the last one ends at Infinity. */
 export interface MembershipSpan {
   readonly from: number;
   readonly to: number;
@@ -10,8 +10,8 @@ export interface MembershipSpan {
 }
 
 /**
- * Replicas disagree during a change. The membership of the newest leader counts; before any leader, the first one
- * reported.
+ * Tracks the cluster's membership. Replicas disagree during a change, so this uses the newest leader's view. Before the
+ * first election, it uses the first reported membership.
  */
 export class Memberships {
   readonly #spans: MembershipSpan[] = [];
@@ -35,7 +35,7 @@ export class Memberships {
     return [voters, outgoing, learners].some((ids) => ids.includes(replica));
   }
 
-  /** Takes a state event that `state` has already applied. */
+  /** Records a state event, which must already have been applied to `state`. */
   observe(state: RunState, { at, replica, role, membership: changed }: StateEvent): void {
     if (changed === undefined && role !== "leader") return;
     const membership = changed ?? this.#reported.get(replica);

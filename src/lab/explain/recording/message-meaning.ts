@@ -1,5 +1,4 @@
-// The meaning of a single message between replicas, read from the names of its type and fields. dialect.ts corrects it
-// by behaviour.
+// Classifies a single peer message by its type and field names. dialect.ts refines the result from observed behaviour.
 
 import { ownValue } from "../../../base/index.ts";
 import type { JsonValue, SendEvent } from "../../trace/index.ts";
@@ -8,9 +7,9 @@ export type MessageKind = "pre-vote" | "vote" | "append" | "snapshot" | "handove
 
 export interface MessageMeaning {
   readonly kind: MessageKind;
-  /** An answer, not a request. */
+  /** True for a response, false for a request. */
   readonly isAnswer: boolean;
-  /** Whether an answer accepts its request; undefined if that is unknown. */
+  /** Whether a response indicates success, or undefined if that is unknown. */
   readonly isYes: boolean | undefined;
   readonly term: number | undefined;
 }
@@ -73,7 +72,8 @@ export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | 
 }
 
 /**
- * `voteGranted: true`, `rejected: false`, `status: "denied"`. Fields that disagree give none: one of them is unused.
+ * Reads success or failure from fields such as `voteGranted: true`, `rejected: false` or `status: "denied"`. Returns
+ * undefined if the fields disagree, because one of them is then unused.
  */
 function verdictIn(fields: MessageFields): boolean | undefined {
   const verdicts = [...fields].flatMap(([path, value]) => {

@@ -10,7 +10,7 @@ export const OUTCOME = { inFlight: 0, delivered: 1, lost: 2 } as const;
  * arrives or is lost, so rows are only roughly in order of time.
  */
 export class Messages {
-  /** The numbers of the events that sent and ended it; `ended` is 0 while it is in flight. */
+  /** The numbers of the send event and the deliver or drop event. `ended` is 0 while the message is in flight. */
   readonly sent = new Column(Uint32Array);
   readonly ended = new Column(Uint32Array);
   /** Their times in ms; `endedAt` is Infinity while it is in flight. */
@@ -31,12 +31,12 @@ export class Messages {
     return this.sent.length;
   }
 
-  /** How many rows are heartbeats or answers to them. */
+  /** The number of heartbeats and heartbeat responses. */
   get quietCount(): number {
     return this.#quietCount;
   }
 
-  /** The row of the message with this id; of a duplicated one, that of its first copy. */
+  /** Returns the row of a message. For a duplicated message, this is the row of the first copy. */
   rowOf(id: number): number | undefined {
     return this.#rows.get(id);
   }

@@ -5,7 +5,7 @@ import { fieldOf } from "./message-meaning.ts";
 /** Only this many attempts of a request are kept: the first ones, and the last. */
 export const ATTEMPTS_MAX = 20;
 
-/** A replica's answer to a client of the course. */
+/** A replica's response to a client in a course run. */
 export interface RecordedAnswer {
   readonly event: number;
   readonly at: number;
@@ -22,22 +22,22 @@ export interface RequestAttempt {
   readonly at: number;
   readonly to: string;
   readonly mid: string;
-  /** The first is the one that counts. */
+  /** All responses to this attempt. The client acts only on the first. */
   readonly answers: RecordedAnswer[];
 }
 
 /** One operation of a client. */
 export interface TracedOperation {
-  /** The event that began it. */
+  /** The number of the client-invoke event. */
   readonly event: number;
   readonly invoked: ClientInvokeEvent;
   /** Absent while it is pending, and if it was never answered. */
   returned?: ClientReturnEvent;
-  /** The event that ended it. */
+  /** The number of the client-return event. */
   returnedEvent?: number;
-  /** Empty outside the course. */
+  /** Empty unless this is a course run. */
   readonly attempts: RequestAttempt[];
-  /** The answer that ended it, in the course. */
+  /** In a course run, the response that completed the operation. */
   ok?: RecordedAnswer;
 }
 

@@ -5,7 +5,7 @@ import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../.
 export interface PartitionSpan {
   /** The partition event. */
   readonly event: number;
-  /** In ms; Infinity: it was never healed. */
+  /** In ms. `to` is Infinity if the partition never healed. */
   readonly from: number;
   readonly to: number;
   readonly groups: readonly (readonly TraceNodeId[])[];

@@ -21,9 +21,9 @@ export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   readonly arrivedAt: number;
   /** The puts whose values appear in it. */
   readonly puts: readonly TracedOperation[];
-  /** It may carry other puts, too: the trace has only a part of it, or it is encoded. */
+  /** Whether the message may carry puts that are not in `puts`, because it is encoded or only partly traced. */
   isOpaque: boolean;
-  /** For an answer: its request, if only one fits. */
+  /** For a response, its request, if exactly one matches. */
   request?: RecordedPeerMessage;
 }
 
@@ -52,12 +52,12 @@ const NAME_OR_UUID = /^(?:[a-z_. -]+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/
 /** A trace may omit the lists of a longer message. */
 const COMPLETE_BYTES = 2000;
 
-/** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
+/** Collects the peer messages in send order, classified by name. A replica's messages to itself are omitted. */
 export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerMessage[]> {
   const { messages, operations, replicas } = recording;
   const written = operations.all.filter((each) => courseNameOf(each) === "put");
   const byValue = new Map(written.map((put) => [put.invoked.value, put]));
-  // By the event that sent it. A duplicated message has a row for each copy, and the first that arrived counts.
+  // Keyed by send event. A duplicated message has a row for each copy; use the first copy that arrived.
   const found = new Map<number, RecordedPeerMessage>();
   for (let row = 0; row < messages.count; row++) {
     if (row % 256 === 0) yield;
@@ -88,7 +88,9 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
   return peers;
 }
 
-/** Whether a part of a message can hold a value: a long list of bytes, or a long text that is no key, name or id. */
+/**
+ * Whether part of a message could encode a value: a long byte array, or a long string that is not a key, name or ID.
+ */
 function hasRoomForValue(part: JsonValue | undefined, keys: ReadonlySet<string>): boolean {
   if (typeof part === "string") return part.length > VALUE_BYTES && !keys.has(part) && !NAME_OR_UUID.test(part);
   if (typeof part !== "object" || part === null) return false;

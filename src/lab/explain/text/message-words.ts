@@ -5,7 +5,7 @@ import type { Recording } from "../recording/recording.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import { count, requestText } from "./words.ts";
 
-/** "a request for a vote", "a vote", "entries 5 to 7". `isQuiet`: a heartbeat or the answer to one. */
+/** Describes a message, for example as "entries 5 to 7". `isQuiet` is true for a heartbeat or a heartbeat response. */
 export function messageContents(
   recording: Recording,
   event: SendEvent,

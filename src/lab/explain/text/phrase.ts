@@ -1,4 +1,4 @@
-// Sentences with marked parts, which a terminal prints plainly and a page sets in code or bold type.
+// Text with inline markup. The terminal prints it as plain text, and web pages render code and bold parts.
 
 /** A sentence. `code` marks keys, values and commands from the trace; `strong` marks its main point. */
 export type Phrase = readonly PhrasePart[];

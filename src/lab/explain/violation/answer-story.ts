@@ -1,4 +1,4 @@
-// Stories of an answer that is not linearizable, and of a write that was applied twice.
+// Explains a non-linearizable response, or a write that was applied twice.
 import { legalOrder } from "../legal-order.ts";
 import type { Recording } from "../recording/recording.ts";
 import { code, say, strong } from "../text/phrase.ts";

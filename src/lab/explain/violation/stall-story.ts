@@ -1,4 +1,4 @@
-// The story of a liveness violation: the last commit, the candidates since, and the voters that refused them.
+// The story of a liveness violation: the last commit, the candidates since, and the voters that rejected them.
 import type { TraceNodeId } from "../../trace/index.ts";
 import { headline } from "../headline.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -42,7 +42,7 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
   };
 }
 
-/** The two most frequent candidates: their number of campaigns, and the voters that refused the last one. */
+/** Describes the two most frequent candidates: how many elections each started, and who rejected its last request. */
 function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly DraftStep[] {
   const asked = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
   for (let number = since; number < until; number++) {

@@ -5,17 +5,17 @@ import type { TraceNodeId, ViolationEvent } from "../../trace/index.ts";
 import type { Phrase } from "../text/phrase.ts";
 import type { ExplanationStep } from "../why/question.ts";
 
-/** A broken rule with what is known about it. */
+/** A violation event and its context. */
 export interface BrokenRule {
   readonly event: number;
   readonly violation: ViolationEvent;
-  /** The replicas that its detail names, the culprit first. */
+  /** The replicas named in the violation's detail text, starting with the replica at fault. */
   readonly replicas: readonly TraceNodeId[];
   /** Undefined if the violation names no declared rule. */
   readonly rule: Rule | undefined;
 }
 
-/** The parts of a story that are specific to one violation. The rule's general words fill in the rest. */
+/** The parts of a story that are specific to one violation. The rule's generic description supplies the rest. */
 export interface StoryDraft {
   readonly badge?: string;
   readonly title?: Phrase;
@@ -36,7 +36,7 @@ export function brokenStep({ event, violation: { at }, rule }: BrokenRule, text:
   return { event, at, name: "Broken", text, isBroken: true, ...(paper !== undefined && { rule: paper }) };
 }
 
-/** In order of time, each event once. */
+/** Sorts steps chronologically and removes duplicates. */
 export function inOrder(steps: readonly DraftStep[]): readonly DraftStep[] {
   const unique = steps.filter(
     ({ event, name }, place) => steps.findIndex((step) => step.event === event && step.name === name) === place,

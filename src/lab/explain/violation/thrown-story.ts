@@ -1,4 +1,4 @@
-// The story of a test of `keelson/testing` that fails: the steps of its report, and the error.
+// Explains a failed `keelson/testing` test with the steps of its report, followed by the error.
 import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
 import { type BrokenRule, brokenStep, type DraftStep, type StoryDraft } from "./story-draft.ts";

@@ -86,7 +86,7 @@ function shortDetail({ detail }: ViolationEvent): string {
 function chainStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { event, violation, replicas } = broken;
   const { oracle } = violation;
-  // Nothing that just happened explains a state that differs, or a rule that names no replica.
+  // The latest events do not explain a state divergence, or a violation that names no replica.
   const isSudden = oracle !== "state-hash" && (replicas.length > 0 || oracle === "assertion");
   const last = isSudden ? lastEventBefore(recording, event, replicas) : undefined;
   const chain = last === undefined ? [] : chainOf(recording, last, { max: STEPS_MAX - 1 }).toReversed();
@@ -162,11 +162,12 @@ function withTimeRanges(steps: readonly DraftStep[]): readonly StoryStep[] {
 }
 
 /**
- * Details in which the culprit is not the first replica named: "... of n2 changed n3", "lost touch with the leader n5".
+ * Matches violation details that name the faulty replica second: "... of n2 changed n3", "lost touch with the leader
+ * n5".
  */
 const CULPRIT = /(?:changed|touch with the leader) ([\w-]+)/;
 
-/** In the order in which the violation names them. */
+/** Returns the replicas that a violation mentions, starting with the faulty replica. */
 function replicasIn(recording: Recording, { replica, detail }: ViolationEvent): readonly TraceNodeId[] {
   const words = [...(replica === undefined ? [] : [replica]), ...detail.split(/[^\p{L}\p{N}_-]+/u)];
   const [, culprit] = CULPRIT.exec(detail) ?? [];

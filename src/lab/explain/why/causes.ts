@@ -3,10 +3,10 @@ import type { TraceEvent, TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { messageEndedBy } from "./election.ts";
 
-/** A real replica responds within this time, so a response is attributed to the last request in it. */
+/** A response is attributed to the most recent request within this time. */
 const ANSWER_MS_MAX = 1000;
 
-/** The events from one back to its first cause, itself first. */
+/** Returns an event followed by its chain of causes, with at most `max` events in total. */
 export function chainOf(recording: Recording, number: number, { max }: { readonly max: number }): readonly number[] {
   const chain = [number];
   for (

@@ -19,13 +19,13 @@ export interface Election {
   /** The granted votes that arrived before the event. */
   readonly votes: readonly Arrival[];
   readonly preVotes: readonly Arrival[];
-  /** The leader asked it to take over. */
+  /** The leadership transfer request that started the election, if any. */
   readonly handover: Arrival | undefined;
-  /** Its election timer went off. */
+  /** The election timeout that started the election, if any. */
   readonly timer: { readonly event: number; readonly at: number } | undefined;
-  /** It was notified of the leader's death. */
+  /** The notification of the leader's crash that started the election, if any. */
   readonly deathNotice: { readonly event: number; readonly at: number; readonly dead: TraceNodeId } | undefined;
-  /** Its first request for votes. */
+  /** The candidate's first vote request. */
   readonly asked: { readonly event: number; readonly at: number } | undefined;
 }
 

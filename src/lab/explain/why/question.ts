@@ -29,6 +29,6 @@ export interface ExplanationStep {
   readonly operation?: number;
   /** The section of the paper: "Raft §5.4.2". */
   readonly rule?: string;
-  /** Here a rule was broken. */
+  /** Whether a rule was violated at this step. */
   readonly isBroken?: boolean;
 }

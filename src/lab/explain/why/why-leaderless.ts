@@ -18,7 +18,7 @@ export function whyLeaderless(
   };
 }
 
-/** The step that left it without a leader. */
+/** Explains the transition that left the replica without a leader. */
 function ownStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
   const isNew = before.role === undefined || before.role === "dead";
   if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };

@@ -15,7 +15,7 @@ const ATTEMPTS_MAX = 3;
 /** The search for a key's last write covers this many entries. */
 const WRITES_MAX = 10_000;
 
-/** A crash that comes later than this has nothing to do with the missing answer. */
+/** A crash explains a missing response only if it happens within this time after the request. */
 const CRASH_MS_MAX = 1000;
 
 /** One attempt at a request, and its outcome. */
@@ -68,7 +68,7 @@ function answerSteps(
       messages: [row],
     });
   }
-  // An answer that takes long has often waited for a leader.
+  // A slow response is often caused by an election.
   const won = recording.transitions.all.findLast(
     (each) => each.at > invoked.at && each.at < returned.at && becomesLeader(each),
   );
@@ -97,7 +97,7 @@ function readSteps(recording: Recording, { invoked }: TracedOperation, answered:
     const commit = entries.commitOf(index);
     const entry = commit && entries.origin(commit)?.entry;
     if (commit === undefined || commit.event > answered || entry?.key !== invoked.key) continue;
-    // A compare-and-swap may have failed. Only the answer to its client shows that.
+    // A compare-and-swap may have failed. Only the response to its client shows that.
     const result =
       entry.operation === undefined ? undefined : recording.operations.of(entry.operation)?.returned?.value;
     if (result === "refused") continue;
