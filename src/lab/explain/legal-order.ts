@@ -79,6 +79,6 @@ function whyMisfit(operations: readonly TracedOperation[], misfit: TracedOperati
         courseNameOf(each) === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
     )
     .at(-1);
-  if (courseNameOf(misfit) !== "get" || newer === undefined) return say`fits nowhere between its call and its return`;
-  return say`fits nowhere: ${valueText(newer.invoked.value)} was written before`;
+  if (courseNameOf(misfit) !== "get" || newer === undefined) return say`cannot be placed between its call and its return`;
+  return say`cannot be placed: ${valueText(newer.invoked.value)} was written before`;
 }

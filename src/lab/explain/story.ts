@@ -24,7 +24,7 @@ function wrongAnswerStory(recording: Recording): Story | undefined {
   const { returned, returnedEvent } = (misfit && operations.of(misfit.operation)) ?? {};
   if (returned === undefined || returnedEvent === undefined) return undefined;
   const { at, operation } = returned;
-  const detail = "no order of the operations explains all answers";
+  const detail = "no order of the operations explains all responses";
   const violation = { type: "violation", at, rule: "linearizable", detail, operations: [operation] } as const;
   return violationStory(recording, { event: returnedEvent, violation });
 }

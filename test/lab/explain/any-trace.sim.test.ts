@@ -22,7 +22,7 @@ const firstSeed = Number(process.env["KEELSON_SEED"] ?? 1);
 const SAMPLES = 12;
 
 for (const [system, seeds] of [["core", 50] as const, ["members", 25] as const]) {
-  test(`${system}: any moment of ${seeds} seeds is explained, also when a trace begins in the middle`, () => {
+  test(`${system}: random events of ${seeds} seeds can be explained, even in partial traces`, () => {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       const events = eventsOfSeed(String(seed), system);
       const [run, ...others] = events;
@@ -36,7 +36,7 @@ for (const [system, seeds] of [["core", 50] as const, ["members", 25] as const])
   });
 }
 
-test("a recording without events is explained, too", () => {
+test("the explanation functions accept an empty trace", () => {
   const empty = recordingOf([]);
   assert.equal(plainText(headline(empty, 0).title), "Nothing has happened yet.");
   assert.deepEqual([narrate(empty, { from: 1, to: 9 }), changesAt(empty, 1), notableMoments(empty)], [[], [], []]);

@@ -50,7 +50,7 @@ function operationOf(client: string, fromMs: number): Question {
   return { kind: "operation", operation: found?.invoked.operation ?? 0 };
 }
 
-test("the headline names the leader, its reach, and the members that it doesn't reach", () => {
+test("the headline names the leader, and the members that it can and cannot reach", () => {
   const text = sections({
     "n3 has just won": headlineAt(won),
     "2.200 s: a follower is cut off": headlineAt(at(2.2)),
@@ -61,7 +61,7 @@ test("the headline names the leader, its reach, and the members that it doesn't 
   golden("headlines", text);
 });
 
-test("narration merges what several members do together; changes are those of one member at one moment", () => {
+test("the narration, state changes and notable moments of a trace match the golden file", () => {
   const lines = narrate(recording, { from: at(8.13) + 1, to: at(8.17) }).filter(({ isMinor }) => isMinor !== true);
   const text = sections({
     "the election for term 6": lines.map(lineOf),
@@ -71,7 +71,7 @@ test("narration merges what several members do together; changes are those of on
   golden("narration", text);
 });
 
-test("roles, entries, operations and lost messages have causes", () => {
+test("explanations of roles, entries, operations and lost messages match the golden file", () => {
   const lost = recording.messages.ended.values[recording.messages.rowOf(4572) ?? 0] ?? 0;
   const text = sections({
     "a new leader": answer({ kind: "role", replica: "n3", event: won }),
@@ -86,7 +86,7 @@ test("roles, entries, operations and lost messages have causes", () => {
   golden("why", text);
 });
 
-test("the step that counts the votes points to their messages", () => {
+test("the explanation of an election links to its vote messages", () => {
   const [votes] = why(recording, { kind: "role", replica: "n3", event: won })?.steps ?? [];
   assert.deepEqual(
     votes?.messages?.map((row) => recording.sendOf(row)?.from),
@@ -95,7 +95,7 @@ test("the step that counts the votes points to their messages", () => {
 });
 
 for (const name of ["stale-read", "lost-entry"]) {
-  test(`the story of a planted bug: ${name}`, async () => {
+  test(`the explanation of an injected bug matches the golden file: ${name}`, async () => {
     golden(name, runText(recordingOf(await storedEvents(name))));
   });
 }

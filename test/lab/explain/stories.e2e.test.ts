@@ -37,7 +37,7 @@ const CUT = {
   ],
 } as const;
 
-test("the story of a course run is its first cause, and marks advice that rests on a guess", () => {
+test("a failed course run is explained by its first cause, and guessed advice is labelled", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 }).event({ ...CUT, at: 2 });
   const answer = run.ask(3, "put", { to: "0000", value: "v" });
   run.replicate(3.001, "0000", ["0001"], { value: "v" });
@@ -56,11 +56,11 @@ test("the story of a course run is its first cause, and marks advice that rests 
     [false, true, false],
   );
   assert.match(plainText(told.toChange?.text ?? []), /^A guess: the leader commits an entry that only a minority/);
-  assert.equal(plainText(told.order?.reason ?? []), "fits nowhere: v was written before");
+  assert.equal(plainText(told.order?.reason ?? []), "cannot be placed: v was written before");
   assert.ok(told.toSeeMore);
 });
 
-test("a run without a violation has no story", () => {
+test("a run without a violation has no failure explanation", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
   const answer = run.ask(2, "put", { to: "0000", value: "v" });
   run.replicate(2.001, "0000", ["0001", "0002"], { value: "v" });
@@ -68,7 +68,7 @@ test("a run without a violation has no story", () => {
   assert.equal(storyOf(run), undefined);
 });
 
-test("messages of any program show who acts as the leader and why, and answers that fit nowhere", () => {
+test("a trace with only messages still explains the leader and non-linearizable responses", () => {
   const vote = { from: "n1", message: "RequestVote" } as const;
   const granted = { id: 3, from: "n2", to: "n1", message: "RequestVoteResponse" } as const;
   const append = { from: "n1", message: "AppendEntries" } as const;
@@ -97,11 +97,11 @@ test("messages of any program show who acts as the leader and why, and answers t
     "0.102 n2 voted for it: 2 of 3 votes, including its own",
   );
   const told = story(recording);
-  assert.equal(plainText(told?.title ?? []), "c1 got an answer that fits nowhere: get k → nothing");
-  assert.equal(plainText(told?.order?.reason ?? []), "fits nowhere: 1 was written before");
+  assert.equal(plainText(told?.title ?? []), "c1 got a non-linearizable response: get k → nothing");
+  assert.equal(plainText(told?.order?.reason ?? []), "cannot be placed: 1 was written before");
 });
 
-test("a failed `keelson simulate --seed` ends with the story of its trace", async () => {
+test("a failed `keelson simulate --seed` prints the same explanation as `keelson trace why`", async () => {
   const bug = plantedBugs.find(({ name }) => name === "sent-taken-for-stored");
   assert.ok(bug);
   const env = { ...process.env, KEELSON_PATCHES: JSON.stringify(bug.patches) };
@@ -112,7 +112,7 @@ test("a failed `keelson simulate --seed` ends with the story of its trace", asyn
     path.join(root, "src/cli/main.ts"),
   ];
   const keelson = (...args: string[]) => spawnSync(process.execPath, [...program, ...args], { env, encoding: "utf8" });
-  await searchSeeds("the planted bug breaks a rule", 50, (seed) => {
+  await searchSeeds("the injected bug breaks a rule", 50, (seed) => {
     const { status, stdout } = keelson("simulate", "--seed", String(seed), "--trace", file);
     if (status === 0) return false;
     const [, ...expected] = keelson("trace", "why", file).stdout.split("\n");
@@ -122,7 +122,7 @@ test("a failed `keelson simulate --seed` ends with the story of its trace", asyn
   });
 });
 
-test("a member that knew of the leader's death didn't wait for its election timer", () => {
+test("the explanation of an election names the leader's crash notification as its trigger", () => {
   const events: TraceEvent[] = [];
   const decisions = [
     { at: 10, type: "campaign", node: "n3" },

@@ -12,7 +12,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const REPLICA = fileURLToPath(new URL("../../course/replicas/telling.py", import.meta.url));
 
-test("printed state is in the trace with its time and replica, and not in the logs", async () => {
+test("state lines printed by a replica go to the trace, and not to its log", async () => {
   const directory = temporaryDirectory();
   const traceFile = path.join(directory, "told.jsonl.gz");
   const parsed = parseConfig(configText({ events: [{ type: "kill", time: 4, replica: "0001" }] }), {
@@ -47,7 +47,7 @@ test("printed state is in the trace with its time and replica, and not in the lo
   assert.equal(killed?.status, "dead");
 
   const told = events.filter((event) => event.type === "state");
-  assert.equal(told.filter(({ replica }) => replica === "0002").length, 1, "nobody guesses about who tells");
+  assert.equal(told.filter(({ replica }) => replica === "0002").length, 1, "no state is inferred for a replica that reports it");
   const remarks = events.flatMap((event) =>
     event.type === "annotation" && event.topic === "trace" ? [event.text] : [],
   );
@@ -55,13 +55,13 @@ test("printed state is in the trace with its time and replica, and not in the lo
     remarks[0],
     'not understood: field "term" of a state line is wrong: it must be a whole number, 0 or more',
   );
-  assert.equal(remarks.length, 3, "one of each replica");
+  assert.equal(remarks.length, 3, "one warning per replica");
 
   const run = path.join(directory, "short-3");
-  assert.ok(existsSync(path.join(run, "trace.jsonl.gz")), "a link for who has the directory");
+  assert.ok(existsSync(path.join(run, "trace.jsonl.gz")), "the run directory links to the trace");
   assert.equal(
     readFileSync(path.join(run, "0002.log"), "utf8"),
     'up and running\n{"keelson": "state", "term": "one"}\n',
-    "what was not understood stays",
+    "invalid state lines stay in the log",
   );
 });

@@ -13,7 +13,7 @@ function blocks(language: string): readonly string[] {
   return [...page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "gms"))].map(([, text = ""]) => text);
 }
 
-test("every trace on the page is one", () => {
+test("every example trace in trace-format.md is valid", () => {
   const traces = blocks("jsonl");
   assert.ok(traces.length >= 3);
   for (const text of traces) {
@@ -25,7 +25,7 @@ test("every trace on the page is one", () => {
   }
 });
 
-test("every line of a replica on the page tells something", () => {
+test("every example of replica output in trace-format.md parses as an event", () => {
   const [text = ""] = blocks("replica");
   const lines = text.trimEnd().split("\n");
   assert.ok(lines.length >= 5);
@@ -35,7 +35,7 @@ test("every line of a replica on the page tells something", () => {
   }
 });
 
-test("the page's keyframe is what the lines before it make, and its index says where it is", () => {
+test("the example keyframe and index in trace-format.md match the preceding events", () => {
   const text = blocks("jsonl").find((block) => block.includes('"keyframe"')) ?? "";
   const reader = new TraceReader();
   const state = new RunState();
@@ -55,7 +55,7 @@ test("the page's keyframe is what the lines before it make, and its index says w
   }
 });
 
-test("the page names every type of line and every field", () => {
+test("trace-format.md mentions every line type and every field", () => {
   assert.match(page, new RegExp(`^# The trace format, version ${TRACE_VERSION}$`, "m"));
   for (const [type, rules] of FIELD_RULES) {
     assert.ok(page.includes(`\`${type}\``) || page.includes(`"type":"${type}"`), type);
@@ -63,7 +63,7 @@ test("the page names every type of line and every field", () => {
   }
 });
 
-test("the page says how often keyframes come", () => {
+test("trace-format.md states the correct keyframe interval", () => {
   const lines: boolean[] = [];
   const writer = new TraceWriter((_line, keyframe) => lines.push(keyframe !== undefined));
   writer.write({
@@ -74,6 +74,6 @@ test("the page says how often keyframes come", () => {
   assert.match(page, new RegExp(`after at least ${lines.indexOf(true)} events`));
 });
 
-test("ShiViz's expression in the manual is the one that is written", () => {
+test("the ShiViz expression in the manual matches the exporter's", () => {
   assert.ok(readFileSync(new URL("../../../docs/lab/viewer.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION));
 });

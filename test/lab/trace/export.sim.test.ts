@@ -48,7 +48,7 @@ test("--mermaid draws each message when it arrives or is lost, and what happens 
   ]);
 });
 
-test("--mermaid never lets a text end a statement or the diagram", () => {
+test("--mermaid escapes text that would end a statement or the diagram", () => {
   const hostile = 'a; b # c\nend\n<b>{x}</b> "q"';
   const file = writeTrace(path.join(directory, "hostile.jsonl"), [
     ...SMALL.slice(0, 1),
@@ -70,7 +70,7 @@ test("--mermaid never lets a text end a statement or the diagram", () => {
 test("--mermaid refuses an unreadably large diagram, and writes nothing", () => {
   const { status, stdout, stderr } = keelsonTrace(["export", long, "--mermaid"]);
   assert.deepEqual([status, stdout], [2, ""]);
-  assert.match(stderr, /^keelson: more than 200 messages: .*narrow it by --from and --to.*\n$/);
+  assert.match(stderr, /^keelson: more than 200 messages: .*filter with --from and --to.*\n$/);
 });
 
 type Line = Record<string, unknown> & { ph: string; pid: number; tid: number; ts: number; dur: number; name: string };
@@ -83,7 +83,7 @@ function perfetto(file: string): Line[] {
   return parsed.traceEvents;
 }
 
-test("--perfetto: every line is of a known kind and has what its kind needs", () => {
+test("--perfetto: every event has a known type and the fields that the type requires", () => {
   const lines = perfetto(long);
   const allowed = new Set(["M", "X", "i", "C", "s", "f"]);
   for (const line of lines) {
@@ -123,7 +123,7 @@ test("--perfetto: slices of a track do not overlap, and every one is on a track 
   }
 });
 
-test("--perfetto: an arrow for every message between replicas that arrives, from a slice to a slice, never backwards", () => {
+test("--perfetto: every delivered peer message has a forward arrow between two slices", () => {
   const lines = perfetto(long);
   const replicas = new Set(events[0]?.type === "run" ? events[0].replicas : []);
   const isBetween = ({ from, to }: { from: string; to: string }) => replicas.has(from) && replicas.has(to);
@@ -142,7 +142,7 @@ test("--perfetto: an arrow for every message between replicas that arrives, from
   }
 });
 
-test("--perfetto: roles fill the time from when they are told, and operations last as long as they did", () => {
+test("--perfetto: role and operation slices have the correct start and end times", () => {
   const lines = perfetto(small);
   const slice = (name: string): readonly (readonly number[])[] =>
     lines.filter((line) => line.ph === "X" && line.name === name).map(({ ts, dur }) => [ts, ts + dur]);
@@ -172,7 +172,7 @@ function shiviz(text: string): ShivizEvent[] {
   }));
 }
 
-test("--shiviz: clocks count each host's events from 1, and never go back", () => {
+test("--shiviz: vector clocks count each host's events from 1 and never decrease", () => {
   const clocks = new Map<string, Readonly<Record<string, number>>>();
   const parsed = shiviz(exported(long, "--shiviz", "--max", "100000", "--all"));
   assert.ok(parsed.length > 1000);
@@ -181,13 +181,13 @@ test("--shiviz: clocks count each host's events from 1, and never go back", () =
     assert.equal(clock[host], (before[host] ?? 0) + 1);
     for (const [other, count] of Object.entries(before)) assert.ok((clock[other] ?? 0) >= count, `${host}: ${other}`);
     for (const [other, count] of Object.entries(clock)) {
-      assert.ok(count <= (other === host ? count : (clocks.get(other)?.[other] ?? 0)), "nobody knows the future");
+      assert.ok(count <= (other === host ? count : (clocks.get(other)?.[other] ?? 0)), "a clock is ahead");
     }
     clocks.set(host, clock);
   }
 });
 
-test("--shiviz: an event knows of another exactly if it comes after it by messages and by order at one host", () => {
+test("--shiviz: vector clocks match the happens-before relation exactly", () => {
   const part = events.slice(0, 600);
   const file = writeTrace(path.join(directory, "part.jsonl"), part);
   const parsed = shiviz(exported(file, "--shiviz", "--all", "--max", "100000"));
@@ -221,7 +221,7 @@ function hostOf(event: TraceEvent): string | undefined {
   return "replica" in event ? event.replica : undefined;
 }
 
-test("--shiviz: hosts whose ids differ by a space stay apart", () => {
+test("--shiviz: host names stay unique after sanitizing", () => {
   const ids = ["left node", "left_node", "7", "n7"];
   const sendsAround = ids.flatMap((from, index): TraceEvent[] => {
     const message = { id: index, from, to: ids[(index + 1) % ids.length] ?? "", message: "m" };
@@ -240,19 +240,19 @@ test("--shiviz: hosts whose ids differ by a space stay apart", () => {
   assert.deepEqual(hosts, ["left_node_2", "left_node", "left_node", "n7_2", "n7_2", "n7", "n7", "left_node_2"]);
 });
 
-test("--shiviz refuses what ShiViz cannot show", () => {
+test("--shiviz rejects a trace with more events than --max", () => {
   const { status, stdout, stderr } = keelsonTrace(["export", small, "--shiviz", "--max", "5"]);
   assert.deepEqual([status, stdout], [2, ""]);
-  assert.match(stderr, /^keelson: more than 5 events: .*narrow it by .*\n$/);
+  assert.match(stderr, /^keelson: more than 5 events: .*filter with .*\n$/);
 });
 
 for (const [what, words, message] of [
-  ["no format", [], /choose one format: --mermaid, --perfetto or --shiviz/],
+  ["a missing format", [], /choose one format: --mermaid, --perfetto or --shiviz/],
   ["two formats", ["--mermaid", "--shiviz"], /choose one format/],
-  ["a limit without meaning", ["--perfetto", "--max", "3"], /--max does not apply to --perfetto/],
-  ["an output that cannot be", ["--perfetto", "-o", "/dev/null/x"], /--out \/dev\/null\/x: ENOTDIR/],
+  ["--max with --perfetto", ["--perfetto", "--max", "3"], /--max does not apply to --perfetto/],
+  ["an invalid output path", ["--perfetto", "-o", "/dev/null/x"], /--out \/dev\/null\/x: ENOTDIR/],
 ] as const) {
-  test(`${what} is one clear line and exit status 2`, () => {
+  test(`trace export rejects ${what} with a one-line error and exit status 2`, () => {
     const { status, stderr } = keelsonTrace(["export", small, ...words]);
     assert.match(stderr, message);
     assert.equal(stderr.trimEnd().split("\n").length, 1, stderr);

@@ -55,7 +55,7 @@ class TextCollector implements TextOutput {
   }
 }
 
-test("shows a run in columns, one for each replica and one for the clients, heartbeats folded", () => {
+test("trace print shows one column per replica and one for clients, and collapses heartbeats", () => {
   const { status, stdout, stderr } = keelsonTrace(["print", small, "--width", "130"]);
   assert.deepEqual([status, stderr], [0, ""]);
   assert.ok(stdout.startsWith("# small, seed 7, by by hand\n"));
@@ -100,18 +100,18 @@ const numbers = (lines: readonly string[]): readonly number[] =>
   lines.flatMap((line) => (/^\d/.test(line) && !/^\d+\.\d/.test(line) ? [Number.parseInt(line, 10)] : []));
 
 for (const [what, words, expected] of [
-  ["--all shows what is quiet, too", ["--all", "--to", "162ms"], [2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15]],
-  ["--node", ["--node", "n3", "--to", "0.2"], [12]],
-  ["--node of a client", ["--node", "c1"], [21, 28, 29, 30, 32, 33, 35, 36]],
-  ["--type takes kinds of events and of messages", ["--type", "kill,heal,RequestVote"], [5, 7, 12, 31, 33]],
-  ["--message", ["--message", "RequestVoteResponse"], [11, 13]],
-  ["--term leaves what has no term yet", ["--term", "1", "--to", "0.155"], [4, 5, 7, 8]],
-  ["--term of no event", ["--term", "0"], []],
+  ["--all includes routine events", ["--all", "--to", "162ms"], [2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15]],
+  ["--node selects the events of a replica", ["--node", "n3", "--to", "0.2"], [12]],
+  ["--node selects the events of a client", ["--node", "c1"], [21, 28, 29, 30, 32, 33, 35, 36]],
+  ["--type accepts event types and message types", ["--type", "kill,heal,RequestVote"], [5, 7, 12, 31, 33]],
+  ["--message selects a message type", ["--message", "RequestVoteResponse"], [11, 13]],
+  ["--term omits events without a term", ["--term", "1", "--to", "0.155"], [4, 5, 7, 8]],
+  ["--term prints nothing if no event has that term", ["--term", "0"], []],
   ["--from and --to include both ends", ["--from", "0.204", "--to", "208ms"], [24, 25, 26, 27, 28]],
   ["--key follows an operation to its messages and its entry", ["--key", "x"], [21, 22, 23, 24, 25, 26, 28]],
-  ["--key of another operation", ["--key", "y"], [29, 32]],
-  ["--around counts what passes the other filters", ["--around", "22", "--context", "2"], [14, 21, 23, 24]],
-  ["--around marks its event, also a quiet one", ["--around", "16", "--context", "1"], [14, 21]],
+  ["--key omits operations on other keys", ["--key", "y"], [29, 32]],
+  ["--around counts only events that pass the filters", ["--around", "22", "--context", "2"], [14, 21, 23, 24]],
+  ["--around accepts a hidden heartbeat event", ["--around", "16", "--context", "1"], [14, 21]],
 ] as const) {
   test(what, async () => {
     assert.deepEqual(numbers(await print(words)), expected);
@@ -126,7 +126,7 @@ test("--around marks the event", async () => {
   );
 });
 
-test("reads gzipped traces, whatever their name, and standard input", () => {
+test("trace print reads standard input, and gzipped traces with any file name", () => {
   const expected = keelsonTrace(["print", small]).stdout;
   const packed = path.join(directory, "packed");
   writeFileSync(packed, gzipSync(readFileSync(small)));
@@ -135,7 +135,7 @@ test("reads gzipped traces, whatever their name, and standard input", () => {
   assert.equal(keelsonTrace(["print", "-"], { input: readFileSync(packed) }).stdout, expected);
 });
 
-test("a part of a long trace looks the same whether the reader seeks to it or reads to it", () => {
+test("trace print gives the same output whether it seeks with the index or reads sequentially", () => {
   const events = courseRun("advanced-1", "3");
   const indexed = writeTrace(path.join(directory, "long.jsonl.gz"), events, { keyframeEvents: 200 });
   const bare = path.join(directory, "long.jsonl");
@@ -146,7 +146,7 @@ test("a part of a long trace looks the same whether the reader seeks to it or re
   assert.ok((seeked ?? "").split("\n").length > 50, seeked);
 });
 
-test("colours tell roles and losses, and are there only on request", async () => {
+test("trace print colours roles and losses, but not when writing to a pipe", async () => {
   const output = new TextCollector();
   await printTrace(small, { filter: { all: false }, width: 120, colors: true, output });
   const lines = output.text.split("\n");
@@ -159,24 +159,24 @@ test("colours tell roles and losses, and are there only on request", async () =>
 });
 
 for (const [what, text, message] of [
-  ["nothing", "", ":1: not a trace: it is empty"],
-  ["no trace", '{"a":1}\n', ':1: field "type" is missing or not a string'],
-  ["no run line", '{"type":"heal","at":1}\n', ":1: not a trace: its first line must be the run line"],
-  ["another version", `${JSON.stringify({ ...RUN, version: 9 })}\n`, ":1: version 9 is not readable, expected 0 or 1"],
-  ["half a line in the middle", `${JSON.stringify(RUN)}\n{"type":\n{"type":"heal","at":1}\n`, ":2: not JSON"],
+  ["an empty file", "", ":1: not a trace: it is empty"],
+  ["JSON that is not a trace", '{"a":1}\n', ':1: field "type" is missing or not a string'],
+  ["a missing run line", '{"type":"heal","at":1}\n', ":1: not a trace: its first line must be the run line"],
+  ["an unknown version", `${JSON.stringify({ ...RUN, version: 9 })}\n`, ":1: version 9 is not readable, expected 0 or 1"],
+  ["a truncated inner line", `${JSON.stringify(RUN)}\n{"type":\n{"type":"heal","at":1}\n`, ":2: not JSON"],
   [
-    "a field that is missing",
+    "a missing field",
     `${JSON.stringify(RUN)}\n{"type":"heal","at":1}\n{"type":"kill","at":2}\n`,
     ':3: field "replica" of a kill line is missing: it must be a string',
   ],
   ["two runs", `${JSON.stringify(RUN)}\n${JSON.stringify(RUN)}\n`, ":2: a second run line: a trace holds one run"],
   [
-    "time that goes back",
+    "a decreasing timestamp",
     `${JSON.stringify(RUN)}\n{"type":"heal","at":5}\n{"type":"heal","at":4}\n`,
     ":3: time goes back: 4 ms comes after 5 ms",
   ],
 ] as const) {
-  test(`${what} is a mistake that names file, line and reason`, async () => {
+  test(`readTrace reports the file, line and reason for ${what}`, async () => {
     const file = path.join(directory, "bad.jsonl");
     writeFileSync(file, text);
     const read = async () => {
@@ -186,7 +186,7 @@ for (const [what, text, message] of [
   });
 }
 
-test("a file that is no trace is one line, and exit status 2", () => {
+test("trace commands reject an invalid file with a one-line error and exit status 2", () => {
   const file = path.join(directory, "worse.jsonl");
   writeFileSync(file, "x\n");
   for (const command of [["print"], ["stats"], ["export", "--perfetto"]]) {
@@ -195,7 +195,7 @@ test("a file that is no trace is one line, and exit status 2", () => {
   }
 });
 
-test("the directory of a run stands for its trace", () => {
+test("a run directory is accepted in place of its trace file", () => {
   const run = temporaryDirectory();
   const file = writeTrace(path.join(run, "trace.jsonl.gz"), SMALL);
   assert.deepEqual([traceAt(run), traceAt(file)], [file, file]);
@@ -207,10 +207,10 @@ for (const [what, words, message] of [
   ["an unknown node", [small, "--node", "n9"], /--node n9: the trace has n1, n2, n3, c1$/],
   ["an event that does not exist", [small, "--around", "999"], /--around 999: the trace has 36 events$/],
   ["times in the wrong order", [small, "--from", "2", "--to", "1"], /--from 2000 ms is after --to 1000 ms$/],
-  ["a time that is none", [small, "--from", "x"], /Allowed: seconds, 0 or more, or a number with its unit/],
-  ["a term that is none", [small, "--term", "7..5"], /Allowed: a term, or two with \.\. between them/],
+  ["an invalid time", [small, "--from", "x"], /Allowed: seconds, 0 or more, or a number with its unit/],
+  ["an invalid term range", [small, "--term", "7..5"], /Allowed: a term, or two with \.\. between them/],
 ] as const) {
-  test(`${what} is one clear line and exit status 2`, () => {
+  test(`trace print rejects ${what} with a one-line error and exit status 2`, () => {
     const { status, stderr } = keelsonTrace(["print", ...words]);
     assert.match(stderr.trimEnd(), message);
     assert.equal(stderr.trimEnd().split("\n").length, 1, stderr);
@@ -218,7 +218,7 @@ for (const [what, words, message] of [
   });
 }
 
-test("says so when nothing matches", () => {
+test("trace print reports when no event matches the filters", () => {
   const { status, stderr } = keelsonTrace(["print", small, "--type", "teleport"]);
   assert.deepEqual([status, stderr], [0, "keelson: nothing matches among 36 events\n"]);
 });

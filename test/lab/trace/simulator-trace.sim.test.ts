@@ -7,7 +7,7 @@ import { RunState, TraceReader, TraceWriter } from "../../../src/lab/trace/index
 import { searchSeeds } from "../../support/seed-range.ts";
 
 for (const seed of ["1", "2", "3"]) {
-  test(`seed ${seed}: every line is read back, a term has one leader, what is committed is in the log`, () => {
+  test(`seed ${seed}: the trace parses, each term has one leader, and commit indexes are within the log`, () => {
     const reader = new TraceReader();
     const counter = new StatisticsCounter();
     const state = new RunState();
@@ -35,7 +35,7 @@ for (const seed of ["1", "2", "3"]) {
   });
 }
 
-test("crashes, restarts and timers are told, and what a crash took is gone from the logs that a reader sees", async () => {
+test("simulator traces record crashes, restarts and timers, and drop log entries lost in a crash", async () => {
   const wanted = ["restart", "kill", "partition", "election", "check quorum", "persist lost", "persist failed"];
   const missing = new Set(wanted);
   await searchSeeds(wanted.join(", "), 200, (seed) => {
@@ -47,7 +47,7 @@ test("crashes, restarts and timers are told, and what a crash took is gone from 
           assert.equal(
             dead,
             event.type === "restart",
-            `seed ${seed}: a dead replica restarts before it tells anything`,
+            `seed ${seed}: a dead replica restarts before it reports any state`,
           );
         }
         state.apply(event);
@@ -58,7 +58,7 @@ test("crashes, restarts and timers are told, and what a crash took is gone from 
     const views = Object.values(state.view().replicas).filter(({ status }) => status === "up");
     const committed = new Map<number, number>();
     for (const { log, commitIndex = 0, lastIndex = 0, durable } of views) {
-      assert.ok((durable?.lastIndex ?? 0) <= lastIndex, `seed ${seed}: the disk holds nothing but the log`);
+      assert.ok((durable?.lastIndex ?? 0) <= lastIndex, `seed ${seed}: the durable index is within the log`);
       for (const { index, term } of log?.entries ?? []) {
         if (index > commitIndex) continue;
         assert.equal(term, committed.get(index) ?? term, `seed ${seed}: entry ${index}`);

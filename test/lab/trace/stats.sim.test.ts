@@ -15,7 +15,7 @@ function statisticsOf(events: readonly TraceEvent[]): TraceStatistics {
   return counter.summarize();
 }
 
-test("--json tells everything that was counted", () => {
+test("trace stats --json prints all statistics", () => {
   const { status, stdout } = keelsonTrace(["stats", small, "--json"]);
   assert.equal(status, 0);
   const { types, run, ...told } = JSON.parse(stdout);
@@ -50,7 +50,7 @@ test("--json tells everything that was counted", () => {
   });
 });
 
-test("as text, every section is there", () => {
+test("trace stats prints every section as text", () => {
   const { status, stdout } = keelsonTrace(["stats", small]);
   assert.equal(status, 0);
   for (const line of [
@@ -65,7 +65,7 @@ test("as text, every section is there", () => {
   }
 });
 
-test("over a whole run the counts add up to what happened", () => {
+test("trace statistics have consistent totals over a whole run", () => {
   for (const name of ["crash-2", "partition-2", "unreliable-2"]) {
     const events = courseRun(name, "4");
     const { types, messages, messageTypes, links, drops, operations, leaders } = statisticsOf(events);

@@ -27,14 +27,14 @@ function indexOf(text: string): TraceIndex {
   return parsed.index;
 }
 
-test("a gzipped trace is the plain one, packed; any reader of gzip can read it", () => {
+test("a gzipped trace decompresses to the plain trace with standard gzip", () => {
   const text = readFileSync(plain, "utf8").split("\n");
   const unpacked = gunzipSync(readFileSync(gzipped)).toString("utf8").split("\n");
   assert.deepEqual(unpacked.slice(0, -2), text.slice(0, -2), "all but the index");
   assert.ok(text.length > events.length);
 });
 
-test("what is read is what was written, in order and numbered", async () => {
+test("trace events round-trip through a file, in order and numbered", async () => {
   for (const file of [plain, gzipped]) {
     const read = (await itemsOf(file)).flatMap((item) => (item.kind === "event" ? [item] : []));
     assert.equal(read.length, events.length);
@@ -48,7 +48,7 @@ test("what is read is what was written, in order and numbered", async () => {
   }
 });
 
-test("the index names the byte at which each keyframe, or the gzip member that begins with it, begins", () => {
+test("the trace index holds the byte offset of each keyframe, or of the gzip member that starts with it", () => {
   const bytes = readFileSync(plain);
   const packed = readFileSync(gzipped);
   const places = indexOf(bytes.toString("utf8")).keyframes;
@@ -68,7 +68,7 @@ test("the index names the byte at which each keyframe, or the gzip member that b
   }
 });
 
-test("a reader that seeks begins at the keyframe before, with the same state and the same numbers", async () => {
+test("seeking in a trace starts at the preceding keyframe, with the same state and event numbers", async () => {
   const whole = await itemsOf(plain);
   const fromMs = events.at(-1)?.at ?? 0;
   for (const file of [plain, gzipped]) {
@@ -95,7 +95,7 @@ test("without an index, or before the first keyframe, a reader begins at the sta
   assert.equal((await itemsOf(plain, { fromMs: 1 }))[1]?.kind, "event");
 });
 
-test("a trace that was packed, unpacked or saved by other programs is read whole, also when its index is out of date", async () => {
+test("a trace that other tools recompressed or re-encoded is readable despite its stale index", async () => {
   const text = readFileSync(plain, "utf8");
   const windows = `\uFEFF${text.replaceAll("\n", "\r\n")}`;
   const last = (await itemsOf(plain)).at(-1);
@@ -112,7 +112,7 @@ test("a trace that was packed, unpacked or saved by other programs is read whole
   }
 });
 
-test("a trace whose writer was killed is read up to where it ends", async () => {
+test("a truncated trace is read up to its last complete line", async () => {
   const small = writeTrace(path.join(directory, "small.jsonl"), SMALL);
   const text = readFileSync(small, "utf8");
   const cut = path.join(directory, "cut.jsonl");
@@ -145,7 +145,7 @@ function isWhole(line: string): boolean {
   }
 }
 
-test("a file that cannot be made is an error at once", () => {
+test("creating a trace at an invalid path fails immediately", () => {
   assert.throws(() => writeTrace(path.join(plain, "below-a-file.jsonl"), SMALL), /EEXIST|ENOTDIR/);
 });
 

@@ -71,8 +71,8 @@ export class MermaidExporter implements Exporter {
     this.#messages += 1;
     if (this.#messages > this.#messagesMax) {
       throw new ExportLimitError(
-        `more than ${this.#messagesMax} messages: a diagram of so many cannot be read; ` +
-          "narrow it by --from and --to, --node, --message or --term, or raise --max",
+        `more than ${this.#messagesMax} messages: the diagram would be unreadable; ` +
+          "filter with --from and --to, --node, --message or --term, or raise --max",
       );
     }
     return `  ${this.#alias(from)}${arrow}${this.#alias(to)}: ${mermaidText(message)}\n`;

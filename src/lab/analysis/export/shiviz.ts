@@ -37,8 +37,8 @@ export class ShivizExporter implements Exporter {
     this.#events += 1;
     if (this.#events > this.#eventsMax) {
       throw new ExportLimitError(
-        `more than ${this.#eventsMax} events: ShiViz cannot show so many; ` +
-          "narrow it by --from and --to, --node, --type or --term, or raise --max",
+        `more than ${this.#eventsMax} events: ShiViz cannot display a log of this size; ` +
+          "filter with --from and --to, --node, --type or --term, or raise --max",
       );
     }
     const text = textOf(event, begun).replaceAll(/\s+/g, " ");

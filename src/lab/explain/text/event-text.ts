@@ -130,7 +130,7 @@ function otherText(event: TraceEvent): Phrase {
     case "resume":
       return say`${event.replica} resumes`;
     case "clock":
-      return say`the clock of ${event.replica} goes wrong`;
+      return say`the clock of ${event.replica} drifts or jumps`;
     case "replica-output":
       return say`${event.replica} prints ${code(event.text)}`;
     case "annotation":

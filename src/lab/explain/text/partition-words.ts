@@ -20,7 +20,7 @@ export function partitionWords(
     return say`${listText(off)} ${off.length === 1 ? "is" : "are"} cut off`;
   }
   if (groups.length > 1) {
-    return say`the network falls into ${groups.length} parts, none of them a majority`;
+    return say`the network splits into ${groups.length} parts, none of them a majority`;
   }
   return linkWords(partition, replicas);
 }

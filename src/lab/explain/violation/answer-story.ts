@@ -18,7 +18,7 @@ export function answerStory(recording: Recording, { event }: BrokenRule): StoryD
     return { ...step, name: place === 0 ? "Answered" : "Before", ...(isBroken && { isBroken }) };
   });
   return {
-    title: say`${invoked.client} got an answer that fits nowhere: ${code(`${invoked.name} ${invoked.key} → ${valueText(returned?.value)}`)}`,
+    title: say`${invoked.client} got a non-linearizable response: ${code(`${invoked.name} ${invoked.key} → ${valueText(returned?.value)}`)}`,
     question: why.question,
     steps: inOrder([...answers, ...(twice === undefined ? [] : [twice])]),
     ...(twice && {

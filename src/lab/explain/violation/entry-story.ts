@@ -64,7 +64,7 @@ function breachText(
   const committed = strong(`${replica} committed it`);
   if (rule?.story === "old-term-commit") {
     const { term = "?" } = recording.transitions.roleStateAfter(replica, event);
-    return say`${committed} by counting its copies, though it led term ${term} and the entry is of term ${entry.term}`;
+    return say`${committed} by counting its copies, though it led term ${term} and the entry is from term ${entry.term}`;
   }
   if (rule?.story !== "minority-commit") return say`${strong(violation.detail)}`;
   const view = recording.stateAfter(event);

@@ -79,7 +79,7 @@ function detailOf({ transitions }: Recording, { event }: BrokenRule, { replica, 
     return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
   }
   if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${had}.`;
-  const standing = leader === replica ? "takes itself for the leader" : `follows ${leader}`;
+  const standing = leader === replica ? "considers itself the leader" : `follows ${leader}`;
   return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${had}.`;
 }
 
@@ -132,7 +132,7 @@ function successionSteps(recording: Recording, successor: RoleTransition, old: T
     steps.push({
       event: cut.event,
       at: cut.from,
-      name: "Cut",
+      name: "Partition",
       text: say`a partition: ${partitionWords(cut, replicas, recording.votersAt(cut.from))}`,
     });
   }

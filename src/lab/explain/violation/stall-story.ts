@@ -20,7 +20,7 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
       event: lastCommit.event,
       at: lastCommit.at,
       name: "Last commit",
-      text: say`${what} committed: the last entry that did`,
+      text: say`${what} was the last entry to commit`,
     });
   }
   const healed = recording.partitions.all.findLast(({ to }) => to <= violation.at && to > (lastCommit?.at ?? 0));
@@ -33,9 +33,9 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
     });
   }
   steps.push(...campaignSteps(recording, { since, until: event }));
-  const text = say`${strong(`nothing had committed for ${durationText(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority could talk`;
+  const text = say`${strong(`nothing had committed for ${durationText(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority was connected`;
   return {
-    title: say`Nothing commits any more, though a majority can talk`,
+    title: say`Nothing commits any more, though a majority is connected`,
     detail: detail === undefined ? title : say`${title} ${detail}`,
     question: say`Why does nothing commit?`,
     steps: [...inOrder(steps), brokenStep(broken, text)],
@@ -63,6 +63,6 @@ function campaignSteps(recording: Recording, { since, until }: { since: number; 
     .map(([replica, { times, event, refusedBy }]) => {
       const refusal = refusedBy.size === 0 ? "" : `; at the end ${listText([...refusedBy].toSorted())} refused`;
       const text = say`${replica} asked for votes ${times === 1 ? "once" : `${times} times`} since${refusal}`;
-      return { event, at: recording.event(event).at, name: "In vain", text };
+      return { event, at: recording.event(event).at, name: "Failed elections", text };
     });
 }

@@ -69,7 +69,7 @@ function specificStory(recording: Recording, broken: BrokenRule): StoryDraft | u
 function defaultTitle({ violation, replicas: [replica], rule }: BrokenRule): Phrase {
   const words = rule?.words;
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
-  if (words === undefined) return say`This no longer holds: ${violation.rule}`;
+  if (words === undefined) return say`Invariant violated: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
 }
 
@@ -113,7 +113,7 @@ function lifeSteps(recording: Recording, event: number, [replica]: readonly Trac
       steps.push({
         ...base,
         name: "Snapshot",
-        text: say`${each.replica} took over a snapshot up to entry ${received.to}`,
+        text: say`${each.replica} installed a snapshot up to entry ${received.to}`,
       });
     }
   }

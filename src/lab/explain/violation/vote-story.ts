@@ -27,7 +27,7 @@ function voteSteps(
     if (event.type === "kill" || event.type === "crash")
       steps.push({ event: number, at: event.at, name: "Crash", text: say`${replica} crashed` });
     if (event.type === "restart") {
-      const text = say`${replica} started again${event.wiped === true ? " with an empty disk" : ""}`;
+      const text = say`${replica} restarted${event.wiped === true ? " with an empty disk" : ""}`;
       steps.push({ event: number, at: event.at, name: "Restart", text });
     }
     if (event.type === "state" && event.votedFor != null) {
@@ -47,11 +47,11 @@ function electionSteps(
   const { timer, asked, votes, preVotes } = electionOf(recording, replica, before - 1);
   const steps: StoryDraft["steps"][number][] = [];
   if (timer !== undefined) steps.push({ ...timer, name: "Timer", text: say`the election timer of ${replica} fired` });
-  if (asked !== undefined) steps.push({ ...asked, name: "Question", text: say`${replica} asked for votes` });
+  if (asked !== undefined) steps.push({ ...asked, name: "Vote request", text: say`${replica} asked for votes` });
   const [pre] = preVotes;
   if (pre !== undefined && asked === undefined) {
-    const text = say`${listText(preVotes.map(({ from }) => from))} agreed that a leader was missing: that is no vote yet`;
-    steps.push({ event: pre.event, at: pre.at, name: "No vote", text, messages: preVotes.map(({ row }) => row) });
+    const text = say`${listText(preVotes.map(({ from }) => from))} granted a pre-vote, which does not count as a vote`;
+    steps.push({ event: pre.event, at: pre.at, name: "Pre-vote", text, messages: preVotes.map(({ row }) => row) });
   }
   const [vote] = votes;
   if (vote !== undefined) {

@@ -143,7 +143,7 @@ function entryOutcomeStep(
   const isSame = commit.term === entry.term;
   const text: Phrase = isSame
     ? say`it did take effect: it committed as entry ${entry.index}`
-    : say`it had no effect: another entry committed in its place, ${entry.index}`;
+    : say`it had no effect: another entry committed at index ${entry.index}`;
   return { event: commit.event, at: commit.at, text, rule: "Raft §5.3" };
 }
 
