@@ -1,4 +1,4 @@
-// The fixes of the simulator's own judges, each taken back: its regression test must then fail.
+// Reverts each fix in the simulator's own checkers, and verifies that its regression test then fails.
 import { test } from "node:test";
 import { assertCatches, type Catch } from "../mutations/tests-against-patches.ts";
 

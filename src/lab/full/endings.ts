@@ -1,11 +1,13 @@
-// The ways in which a unary call can fail. Their texts, codes and promises are stated here a second time, for the
-// judges.
+// The errors ("endings") with which a unary call can fail. The checkers use this table as an independent specification
+// of each error's text, its status code, and whether the write may have been applied.
 import type { RpcCode } from "../../client/index.ts";
 
 export interface Ending {
   readonly text: RegExp;
   readonly code: RpcCode;
-  /** The outcome of a write that ends this way. "either": it depends on whether the request was sent. */
+  /**
+   * The outcome of a write that fails with this error. "either" means that it depends on whether the request was sent.
+   */
   readonly outcome: "not applied" | "unknown" | "either";
 }
 
@@ -52,7 +54,7 @@ export const ENDINGS = {
   "user or role not found": refusal("failed-precondition", /name not found$/),
   "not granted": refusal("failed-precondition", /is not granted to/),
 
-  // Changes of the members and of the leader.
+  // Membership changes and leadership transfers.
   "unhealthy cluster": refusal("unavailable", /unhealthy cluster$/),
   "member exists": refusal("failed-precondition", /(member ID|Peer URLs) already exist/),
   "member not found": refusal("not-found", /member not found$/),
@@ -60,7 +62,7 @@ export const ENDINGS = {
   "member doesn't lead": refusal("failed-precondition", /^etcdserver: not leader$/),
   "bad transferee": refusal("failed-precondition", /bad leader transferee$/),
 
-  // The services Lock and Election.
+  // The Lock and Election services.
   "session expired": { text: /session is expired$/, code: "unknown", outcome: "either" },
   "candidate doesn't lead": refusal("unknown", /^election: not leader$/),
   "election without a leader": refusal("unknown", /^election: no leader$/),
@@ -70,7 +72,7 @@ export type EndingName = keyof typeof ENDINGS;
 
 export const ENDING_NAMES = Object.keys(ENDINGS) as readonly EndingName[];
 
-/** Undefined: the table lacks the error's text. */
+/** Identifies an error by its message. Returns undefined if the table has no matching entry. */
 export function findEnding({ message }: { readonly message: string }): EndingName | undefined {
   return ENDING_NAMES.find((name) => ENDINGS[name].text.test(message));
 }

@@ -1,8 +1,8 @@
-// The evidence of a run: everything that its clients did and saw, as plain data for the judges. Times are true virtual
-// ms.
+// The evidence of a run: everything that its clients did and observed, as plain data for the checkers in judges/. Times
+// are in virtual ms, without clock skew.
 //
-// Every call has a mark, a value that no other call writes. So the store's history shows of each write whether it was
-// applied, and how often.
+// Every call has a "mark", a unique value that no other call writes. The store's history therefore shows whether each
+// write was applied, and how often.
 import type { CallOptions, GetOptions, RpcCode, WatchOptions } from "../../client/index.ts";
 import type { TransactionOutput, TransactionStep } from "../checker/index.ts";
 import type { SeenEvent } from "./judges/events.ts";
@@ -17,9 +17,9 @@ export interface RecordedCall {
   readonly access: AreaAccess;
   readonly mark: string;
   readonly invokedAt: number;
-  /** Its effect, as far as the caller knows. Empty for a read that needn't be linearizable. */
+  /** The call's effect, as far as the caller knows. Empty for a read that need not be linearizable. */
   steps: readonly TransactionStep[];
-  /** Undefined: the outcome is unknown. */
+  /** Undefined if the outcome is unknown. */
   outcome: CallAnswer | CallRefusal | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface CallAnswer {
   readonly revision: number | undefined;
 }
 
-/** An error other than IndeterminateError, which promises that nothing was applied. */
+/** A definite failure. Any error other than IndeterminateError guarantees that nothing was applied. */
 export interface CallRefusal {
   readonly type: "refused";
   readonly at: number;
@@ -43,24 +43,24 @@ export interface CallRefusal {
 export interface FailedCall extends Omit<CallRefusal, "type"> {
   readonly path: string;
   readonly kind: CallOptions["kind"];
-  /** Its client has credentials. */
+  /** Whether the client has credentials, so that the call may include authentication requests. */
   readonly signsIn: boolean;
-  /** Infinity if its process may be paused. */
+  /** Infinity if the calling process may be paused. */
   readonly timeoutMs: number;
   readonly invokedAt: number;
   readonly isIndeterminate: boolean;
 }
 
-/** A call that reads or changes a register of one bit, which is clear at first. */
+/** A call that reads or changes a one-bit register, such as the existence of a lease. The bit is initially clear. */
 export interface RegisterCall {
   readonly register: string;
   readonly name: string;
-  /** The bit before the call, if its answer shows that. */
+  /** The value of the bit before the call, if the response reveals it. */
   readonly found?: boolean | undefined;
-  /** The bit after a change. */
+  /** The value that the call writes, or undefined for a read. */
   readonly leaves?: boolean | undefined;
   readonly invokedAt: number;
-  /** Undefined: the outcome is unknown. */
+  /** The time of the response, or undefined if the outcome is unknown. */
   readonly at?: number;
 }
 
@@ -81,40 +81,42 @@ export interface RangeQuery extends Omit<GetOptions, "rangeEnd" | "fromKey" | "r
 }
 
 /**
- * Keys as an answer showed them: that of a get, or the previous keys of a write, a watch event, or an election's
- * leader.
+ * Keys that a client observed: the result of a get, the previous values returned by a write, a watch event, or an
+ * election's leader.
  */
 export interface RangeReading {
   readonly reader: string;
   readonly query: RangeQuery;
-  /** Undefined: the answer doesn't name its revision. */
+  /** Undefined if the response does not include its revision. */
   readonly revision: number | undefined;
-  /** The revision is at least this one. For a linearizable read: the newest that was known when the read began. */
+  /**
+   * A lower bound on the revision. For a linearizable read, this is the newest revision known when the read started.
+   */
   readonly notBefore?: number;
-  /** A revision that the answer doesn't name is at most this one. */
+  /** An upper bound on the revision, used if `revision` is undefined. */
   readonly notAfter?: number | undefined;
-  /** Only contenders count among the keys under the query's prefix. */
+  /** If true, only lock or election contenders count among the keys under the query's prefix. */
   readonly isOfQueue?: boolean;
-  /** Only the fields that the answer has are judged. */
+  /** Only the fields that are present are checked. */
   readonly kvs: readonly Partial<SeenKey>[];
   readonly count?: number;
   readonly more?: boolean;
 }
 
-/** The life of one Watcher, or one call of `history`. */
+/** The events received by one Watcher, or by one call of `history`. */
 export interface RecordedWatch {
   readonly app: string;
   readonly query: Pick<RangeQuery, "key" | "prefix"> & Pick<WatchOptions, "without">;
-  /** Undefined: the member chose it, before `readyAt`. */
+  /** Undefined if the member chose the start revision, which happened before `readyAt`. */
   readonly startRevision: number | undefined;
   readonly readyAt: number;
   /** The events of each step of the iteration. */
   readonly batches: (readonly SeenEvent[])[];
-  /** It was told that it has all events up to this revision. */
+  /** The revision up to which the watcher was told that it had received all events. */
   progress?: number;
-  /** Only for a watcher that needs the loan: when it received each mark. */
+  /** For a watcher that depends on a temporarily granted role, the time at which each value arrived. */
   readonly borrowed?: Map<string, number>;
-  /** The revision of the CompactedError that ended it. */
+  /** The revision in the CompactedError that ended the watch. */
   compactRevision?: number;
 }
 
@@ -145,15 +147,15 @@ export interface FenceSighting {
 }
 
 /**
- * A time in which bob may have had ann's role: from the call that granted it, until the return of the call that revoked
- * it.
+ * A period in which the user bob may have had ann's role. It starts when the grant is invoked, and ends when the
+ * revocation returns.
  */
 export interface RoleLoan {
   readonly from: number;
   until: number;
 }
 
-/** A call that needs root, by another caller, which got an answer. */
+/** An unauthorized call that a member served instead of rejecting. */
 export interface Trespass {
   readonly caller: string;
   readonly action: string;
@@ -172,34 +174,34 @@ export interface AccountAudit {
 export interface JobCall {
   readonly key: string;
   readonly mode: "skip" | "rerun";
-  /** How often it has started the job. */
+  /** The number of times that this call started the job. */
   runs: number;
-  /** It has settled in a run without faults, and its client stayed open. A cancellation is no disturbance. */
+  /** Whether the call settled in a run without faults, with its client still open. This includes cancelled calls. */
   isUndisturbed: boolean;
-  /** It has settled in a way which promises that the job's key exists. */
+  /** Whether the call's result guarantees that the job's key exists. */
   owesRecord: boolean;
 }
 
-/** A write of a key that may get a TTL. Its `value`, or the `delta` of an increment, is that of no other write. */
+/** A write to a key that may have a TTL. Its `value`, or the `delta` of an increment, is unique among all writes. */
 export interface ExpiringWrite {
   readonly method: string;
   readonly key: string;
   readonly value?: string;
   readonly delta?: number;
   readonly ttlSeconds: number | undefined;
-  /** If the key exists, its lease and its deadline stay. */
+  /** Whether the write preserves the lease and the deadline of an existing key. */
   readonly keepsDeadline: boolean;
   readonly invokedAt: number;
-  /** Undefined: it is unknown. */
+  /** Undefined if the outcome is unknown. */
   outcome: ExpiringAnswer | "refused" | undefined;
 }
 
 export interface ExpiringAnswer {
   readonly at: number;
-  /** Only the fields that the answer has are judged. */
+  /** Only the fields that are present are checked. */
   readonly value?: string | undefined;
   readonly lease?: bigint | undefined;
-  /** The deadline that the answer names. Infinity: none. */
+  /** The expiry time in the response, or Infinity for a permanent key. */
   readonly expiresAt?: number | undefined;
 }
 
@@ -214,15 +216,18 @@ export class RunEvidence {
   readonly expiringWrites: ExpiringWrite[] = [];
   readonly sightings: KeySighting[] = [];
   /**
-   * How far the cluster's time may be ahead of the true time, or behind it, by the documented limits of TTLs. Infinity:
-   * faults have held up messages.
+   * How far cluster time may be ahead of or behind true time, according to the documented limits of TTLs. `behind` is
+   * Infinity if faults may have delayed messages.
    */
   readonly clockErrorMs = { ahead: 0, behind: 0 };
-  /** The store's whole history, as the witness received it. The judges check it against all other evidence. */
+  /**
+   * The store's full history, as received by the witness (a watcher on all keys). It is checked against all other
+   * evidence.
+   */
   readonly log: (SeenEvent & { readonly lease?: bigint })[] = [];
   /** When the witness received each revision. */
   readonly seenAt = new Map<number, number>();
-  /** By mark. */
+  /** Keyed by mark. */
   readonly calls = new Map<string, RecordedCall>();
   readonly failures: FailedCall[] = [];
   readonly registerCalls: RegisterCall[] = [];
@@ -237,13 +242,13 @@ export class RunEvidence {
   readonly strayErrors: StrayError[] = [];
   readonly loans: RoleLoan[] = [];
   readonly trespasses: Trespass[] = [];
-  /** For each activity that expects service: when the newest request began that it has seen succeed. */
+  /** For each activity that must recover after the faults, the start time of its latest successful request. */
   readonly servedAt = new Map<string, number>();
   /** The highest revision that the operator has asked to compact. */
   compactedAtMost = 0;
-  /** The newest revision in an answer to a write. */
+  /** The highest revision in any write response. */
   acknowledged = 1;
-  /** The revision at which authentication was turned on. Undefined: it is off. */
+  /** The revision at which authentication was enabled, or undefined if the run does not use authentication. */
   authRevision: number | undefined;
 
   /** The newest revision in `log`. An empty store is at revision 1. */

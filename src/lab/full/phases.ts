@@ -1,8 +1,8 @@
-// The phases of a run, and the bounds on its liveness:
+// The phases of a run, each with a liveness timeout:
 //     setup      a secret is written; in some seeds, data is put under the lock's name, and authentication is turned on
 //     faults     the apps and the operator work while apps and members pause, crash and lose their links
 //     recovery   after the last fault, every app must be served again; in some seeds once more, while one member hangs
-//     end        the apps stop, all leases must end, every member's store is read, and authentication is turned off
+//     end        the apps stop, all leases must expire, every member's store is read, and authentication is disabled
 
 import type { FullRule } from "../rules/index.ts";
 import type { RunEvidence } from "./evidence.ts";
@@ -26,8 +26,8 @@ import { witness } from "./workloads/watches.ts";
 import { putWideBatch } from "./workloads/wide-batch.ts";
 
 /**
- * The longest request timeout, for a call that was sent just before; and as long again for an election, a sign-in and
- * the next write.
+ * The time within which service must resume. It allows the longest request timeout for a call that was just sent, and
+ * the same time again for an election, authentication and the next write.
  */
 const SERVICE_MS = 20_000;
 const SECRET = "for root only";
@@ -35,7 +35,7 @@ const POLL_MS = 50;
 const RELEASES = "the release of locks";
 const REPLACEMENTS = "the replacement of members";
 
-/** A bound that a run exceeded. */
+/** A run did not make progress within a time limit. */
 export class LivenessViolation extends Error {
   override readonly name = "LivenessViolation";
   readonly rule: FullRule;
@@ -46,7 +46,7 @@ export class LivenessViolation extends Error {
   }
 }
 
-/** Rejects with LivenessViolation. Afterwards the evidence is complete. */
+/** Runs all phases, after which the evidence is complete. Rejects with LivenessViolation if a phase times out. */
 export async function runPhases(stage: RunStage): Promise<void> {
   await setUp(stage);
   startWorkloads(stage);
@@ -134,7 +134,7 @@ function keysWithLease(log: RunEvidence["log"]): readonly string[] {
   return [...lastEvents.values()].filter(({ type, lease }) => type === "put" && lease !== 0n).map(({ key }) => key);
 }
 
-/** Resolves with the store's revision. */
+/** Reads all keys from one member, and returns the store's revision. */
 async function readStore(stage: RunStage, member: string): Promise<number> {
   await using client = stage.connect("root", { members: [member], requestTimeoutMs: SERVICE_MS });
   const { known: notBefore } = stage.evidence;
@@ -154,7 +154,7 @@ async function readStore(stage: RunStage, member: string): Promise<number> {
   return revision;
 }
 
-/** The client keeps its token, which members refuse once authentication is off. */
+/** Disables authentication, and checks that a client still works although members now reject its token. */
 async function endAuth(stage: RunStage): Promise<void> {
   await trespassByRpcs(stage, stage.run.random("last member").pick(stage.run.members));
   if (!stage.plan.hasAdmin) return;
@@ -163,7 +163,7 @@ async function endAuth(stage: RunStage): Promise<void> {
   stage.predict("the secret without authentication", (await client.getKey(SECRET_KEY))?.text, SECRET);
 }
 
-/** Every activity must see a request succeed that begins from now on. */
+/** Waits until every activity has completed a request that started after this call. */
 function requireService(stage: RunStage, rule: FullRule): Promise<void> {
   const since = stage.run.nowMs;
   const pending = () => [...stage.evidence.servedAt].filter(([, at]) => at < since).map(([name]) => name);
@@ -173,7 +173,7 @@ function requireService(stage: RunStage, rule: FullRule): Promise<void> {
 interface Bound {
   readonly rule: FullRule;
   readonly ms: number;
-  /** Names what hasn't happened yet. */
+  /** Lists the conditions that are not met yet. */
   readonly pending: () => readonly string[];
 }
 

@@ -1,5 +1,5 @@
-// The plan of a run, drawn from its seed: the cluster, its limits, and the apps. Each feature is on in a part of the
-// seeds (swarm testing).
+// Generates the plan of a run from its seed: the cluster, its limits, and the apps. Each feature is enabled in only a
+// fraction of the seeds (swarm testing).
 import { Prng } from "../../base/index.ts";
 import type { ClientOptions } from "../../client/index.ts";
 import { PAGE_SIZES, type PageSizes } from "../../client/internal/index.ts";
@@ -7,7 +7,7 @@ import { type ApiOptions, TokenExpiry } from "../../db/api/index.ts";
 import type { SeedOptions } from "../engine/index.ts";
 import type { RunUser } from "./users.ts";
 
-/** The activities beside an app's key-value calls, and the chance that a seed has each. */
+/** The activities that apps run in addition to key-value calls, and the probability that a seed includes each. */
 const CHANCES = {
   watch: 0.45,
   stream: 0.15,
@@ -24,9 +24,9 @@ const CHANCES = {
   expiry: 0.25,
   recipes: 0.12,
 };
-/** Their rules are strictest without faults, so every calm seed has them. */
+/** These activities are checked most strictly without faults, so every fault-free ("calm") seed includes them. */
 const CALM_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
-/** Most apps share the activities of their seed, so that they contend. */
+/** The probability that an app joins an activity of its seed. It is high so that apps contend with each other. */
 const PARTICIPATION = 0.75;
 export type SideActivity = keyof typeof CHANCES | "mixed calls";
 const SIDE_ACTIVITIES = Object.keys(CHANCES) as readonly (keyof typeof CHANCES)[];
@@ -36,9 +36,7 @@ const OPEN_REGISTERS = ["key", "lease", "user", "role", "learner"] as const;
 const GUEST_REGISTERS = ["password", "root role", "read permission", "write permission"] as const;
 export type RegisterName = (typeof OPEN_REGISTERS | typeof GUEST_REGISTERS)[number];
 
-/**
- * The reasons for which members refuse valid writes for a while: a full queue, a full store, or an operator's alarm.
- */
+/** The reasons why members temporarily reject valid writes: a full queue, a full store, or an operator's alarm. */
 const SHORTAGES = ["proposals", "quota", "NOSPACE", "CORRUPT"] as const;
 export type Shortage = (typeof SHORTAGES)[number];
 
@@ -46,30 +44,30 @@ export type Shortage = (typeof SHORTAGES)[number];
 export interface AppPlan {
   readonly name: string;
   readonly user: RunUser;
-  /** Loops of key-value calls. */
+  /** The number of concurrent loops that make key-value calls. */
   readonly callers: number;
   readonly activities: readonly SideActivity[];
   readonly requestTimeoutMs: number;
-  /** Key-value calls are cancelled after this time. Undefined: never. */
+  /** If defined, key-value calls are cancelled after this time. */
   readonly cancelAfterMs: number | undefined;
   readonly pageSizes: PageSizes;
-  /** Undefined: the client's defaults. */
+  /** Connection timeouts, or undefined for the client's defaults. */
   readonly dialing: Pick<ClientOptions, "dialTimeoutMs" | "dialKeepAliveTimeMs" | "dialKeepAliveTimeoutMs"> | undefined;
 }
 
 export interface RunPlan {
   readonly cluster: Required<Pick<SeedOptions, "size" | "config" | "api" | "hasSecret">>;
   /**
-   * Without faults, and without changes of the leader, the members or the token key, no call may fail and no lease may
-   * be lost.
+   * The run has no faults, leader changes, membership changes or token key rotations. No call may then fail, and no
+   * lease may be lost.
    */
   readonly isCalm: boolean;
-  /** The only faults are restarts of members, and jumps of their clocks. No message is held up, so TTLs keep time. */
+  /** The only faults are member restarts and clock jumps. No messages are delayed, so keys must expire on time. */
   readonly hasOnlyRestarts: boolean;
   /** The wall clocks of members differ, and jump. */
   readonly hasClockJumps: boolean;
   readonly hasAuth: boolean;
-  /** Undefined: tokens don't expire. */
+  /** Undefined if tokens never expire. */
   readonly tokenTtlMs: number | undefined;
   readonly compacts: boolean;
   readonly hasAdmin: boolean;
@@ -79,13 +77,13 @@ export interface RunPlan {
   /** The limit on the calls that each app has in flight, or undefined for the default, which no app reaches. */
   readonly callsInFlightMax: number | undefined;
   readonly hasWideBatch: boolean;
-  /** The number of permanent keys under the name of the lock, and under that of the election. */
+  /** The number of unrelated permanent keys under the lock's prefix, and under the election's prefix. */
   readonly dataUnderNames: number;
   /** The chance that the connection of a sampled request is reset or stalled. */
   readonly connectionFaultChance: number;
-  /** Single connections between members have faults. */
+  /** Whether faults are injected into individual peer connections. */
   readonly hasPeerFaults: boolean;
-  /** A member gets volleys of calls while a fault hits it. */
+  /** Whether a member receives bursts of calls while a fault is injected into it. */
   readonly hasVolleys: boolean;
   readonly shortage: Shortage | undefined;
   /** The register that clients of all members contend for. */
@@ -100,7 +98,7 @@ export interface RunPlan {
   readonly apps: readonly AppPlan[];
 }
 
-/** Faults are drawn for one round at a time, and end with it. */
+/** The possible durations of a fault round. All faults of a round end before the next round starts. */
 export const ROUND_MS = { brief: 2500, short: 5000, long: 11_000 };
 
 /** A member splits a watch response that exceeds this by 512 KiB. */
@@ -113,7 +111,7 @@ export const PENDING_PROPOSALS_MAX = 16;
 type MemberConfig = NonNullable<SeedOptions["config"]>;
 type ReplicaLimits = NonNullable<MemberConfig["replicaLimits"]>;
 
-/** With each of these, a small store takes a path that otherwise needs a large one, or a long run. */
+/** Each of these limits makes a small store exercise a code path that otherwise needs a large store or a long run. */
 const SMALL_LIMITS: readonly ReplicaLimits[] = [
   { stepUnits: 50 },
   { compactedRecords: 2 },
@@ -127,7 +125,7 @@ const SMALL_LIMITS: readonly ReplicaLimits[] = [
 const IMPATIENT = { dialTimeoutMs: 1000, dialKeepAliveTimeMs: 150, dialKeepAliveTimeoutMs: 300 };
 const PATIENT = { dialTimeoutMs: 3000, dialKeepAliveTimeMs: 500, dialKeepAliveTimeoutMs: 700 };
 
-/** `size` overrides the number of members that the seed draws. */
+/** Generates the plan for a seed. `size` overrides the randomly chosen number of members. */
 export function drawPlan(seed: string, size: number | undefined): RunPlan {
   const random = new Prng(`${seed}/plan`);
   const drawnSize = random.chance(0.08) ? 5 : 3;
@@ -137,7 +135,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
   const isLarge = random.chance(0.05);
   const tokenTtlMs = hasAuth && random.chance(0.3) ? random.pick([1000, 2500]) : undefined;
   const shortage = !isCalm && !isLarge && random.chance(0.16) ? random.pick(SHORTAGES) : undefined;
-  // Most seeds are short: a new seed finds more than a further round. Only a long round outlasts a member's timeout.
+  // Most runs are short, because a new seed finds more bugs than another round does. Only a long round outlasts a
+  // member's request timeout.
   const isLong = !isCalm && random.chance(0.1);
   const hasOnlyRestarts = !isCalm && !isLong && !replaces && shortage === undefined && random.chance(0.1);
   const activities = SIDE_ACTIVITIES.filter((activity) => {
@@ -162,7 +161,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
         replicaLimits: drawReplicaLimits(random, { isLarge, shortage }),
         electionTimeoutMs: isCalm || random.chance(0.4) ? 1000 : 500,
         corruptCheckMs: random.chance(0.1) ? 2000 : 0,
-        // The check refuses changes of members in a leader's first 5 s, so in a short seed none would meet a fault.
+        // This check rejects membership changes in a leader's first 5 s, so in a short run no change would overlap a
+        // fault.
         strictReconfigCheck: isLong || random.chance(0.1),
         ...(isLarge && { requestBytesMax: SMALL_REQUEST_BYTES_MAX }),
         ...(shortage === "quota" && { quotaBytes: SMALL_QUOTA_BYTES }),
@@ -224,14 +224,17 @@ function drawRegister(
   if (random.chance(0.55)) return undefined;
   if (hasAuth && random.chance(0.8)) return random.pick(GUEST_REGISTERS);
   const register = random.pick(OPEN_REGISTERS);
-  // A cluster has room for one learner, which a replacement needs.
+  // A cluster allows only one learner, and a member replacement needs that slot.
   return register === "learner" && replaces ? "lease" : register;
 }
 
 function drawLimits(random: Prng, tokenTtlMs: number | undefined): Partial<ApiOptions> {
   return {
     ...(random.chance(0.5) && { progressNotifyMs: 700 }),
-    /** Read at each start of a member, which must not know the uses that other members or earlier lives have seen. */
+    /**
+     * A getter, so that each member start gets a new instance, with no token usage from other members or earlier
+     * starts.
+     */
     get tokenExpiry() {
       return tokenTtlMs === undefined ? undefined : new TokenExpiry({ ttlMs: tokenTtlMs });
     },

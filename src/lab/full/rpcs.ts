@@ -1,6 +1,6 @@
-// Every RPC of the API: the process that calls it, and the user that it needs. An RPC without an entry doesn't compile,
-// and a test compares the callers with the calls that members answered. The needs are stated here a second time, for
-// the trespasser.
+// Lists every RPC of the API with the simulated process that calls it and the user that it requires. A missing entry is
+// a compile error, and a test compares the listed callers with the calls that members served. The unauthorized-call
+// workload uses the required users as an independent specification.
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import {
   Auth,
@@ -35,7 +35,7 @@ export const RPCS: readonly Rpc[] = [
     compact: ["test", "user"],
   }),
   ...rpcsOf(Counters, { increment: ["app", "user"] }),
-  // A member refuses single watchers, not their stream.
+  // A member rejects individual watchers, not the whole stream.
   ...rpcsOf(Watch, { watch: ["app", "nothing"] }),
   ...rpcsOf(Lease, {
     leaseGrant: ["app", "user"],
@@ -67,7 +67,7 @@ export const RPCS: readonly Rpc[] = [
     authStatus: ["admin", "nothing"],
     authenticate: ["app", "nothing"],
     userAdd: ["admin", "root"],
-    // A user may get itself and its roles. The trespasser names neither.
+    // Users may read their own user and roles, but the unauthorized-call workload requests neither.
     userGet: ["admin", "root"],
     roleGet: ["admin", "root"],
     userList: ["admin", "root"],

@@ -1,5 +1,5 @@
-// The state that the workloads of one run share. It holds no promise: a crashed app would continue if another
-// incarnation resolved one.
+// The state shared by the workloads of one run. It must not hold promises, because a crashed app would resume if
+// another process resolved a promise that the app was awaiting.
 import { type Client, type RpcCode, RpcError } from "../../client/index.ts";
 import { CONNECTION_FAULTS, type SeedRun } from "../engine/index.ts";
 import { ENDING_NAMES, type EndingName, findEnding } from "./endings.ts";
@@ -72,7 +72,7 @@ const SITUATIONS = [
 /** Longer than any run. */
 export const LONG_TTL_SECONDS = 1000;
 
-/** All errors with a code, or one of them. */
+/** A status code, which matches all errors with that code, or the name of one specific error. */
 export type ExpectedError = RpcCode | EndingName;
 
 const SHORTAGE_ERRORS: Readonly<Record<Shortage, EndingName>> = {
@@ -82,12 +82,15 @@ const SHORTAGE_ERRORS: Readonly<Record<Shortage, EndingName>> = {
   CORRUPT: "corrupt cluster",
 };
 
-/** The codes of calls that faults have hit. A client signs in again only once, so a second new token key refuses it. */
+/**
+ * The status codes that faults can cause. A client re-authenticates only once per call, so two token key rotations can
+ * make the call fail as "unauthenticated".
+ */
 const FAULT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded", "unauthenticated"];
 
 type FullSituation = (typeof SITUATIONS)[number];
 
-/** Counters for all situations, at zero. */
+/** Returns all coverage counters, set to zero. */
 export function noSituations(): Record<FullSituation, number> {
   return Object.fromEntries(SITUATIONS.map((name) => [name, 0])) as Record<FullSituation, number>;
 }
@@ -97,12 +100,12 @@ export class RunStage {
   readonly plan: RunPlan;
   readonly evidence = new RunEvidence();
   readonly counts = noSituations();
-  /** The members that the cluster begins with, and those that will replace some of them. */
+  /** The initial members, and the members that will replace some of them. */
   readonly founders: readonly string[];
   readonly joiners: readonly string[];
   /** The activities that the end of the run waits for. */
   readonly unfinished = new Set<string>();
-  /** Each phase ends the loops of the one before: those of the operator, then those of the apps. */
+  /** The operator's loops stop when "recovery" starts, and the apps' loops stop when "end" starts. */
   phase: "setup" | "faults" | "recovery" | "end" = "setup";
   readonly traffic: ClientTraffic;
 
@@ -117,7 +120,7 @@ export class RunStage {
     this.joiners = Array.from({ length: plan.replacements }, (_, at) => `m${this.founders.length + at + 1}`);
   }
 
-  /** A client of the calling incarnation. By default it knows all members, also those that haven't joined yet. */
+  /** Creates a client in the calling process. By default, its endpoints include the members that haven't joined yet. */
   connect(
     user: RunUser | undefined,
     {
@@ -136,12 +139,14 @@ export class RunStage {
     if (call.isIndeterminate) this.counts["requests of unknown outcome, of any service"]++;
   }
 
-  /** The errors of a stream that a workload opens itself. Unlike a call, it isn't repeated with a new token. */
+  /**
+   * The expected errors of a stream that a workload opens directly. Unlike a call, it is not retried with a new token.
+   */
   get streamRefusals(): readonly ExpectedError[] {
     return this.plan.tokenTtlMs === undefined ? [] : ["invalid token"];
   }
 
-  /** Resolves with true if the call gets this refusal, and with false if it is answered. Rejects with other errors. */
+  /** Returns true if the call fails with the given error, and false if it succeeds. Other errors are rethrown. */
   async isRefused(call: Promise<unknown>, refusal: EndingName): Promise<boolean> {
     try {
       await call;
@@ -152,7 +157,7 @@ export class RunStage {
     }
   }
 
-  /** Predicts that a call gets this refusal, unless a fault ends it. */
+  /** Expects a call to fail with the given error, unless a fault makes it fail first. */
   async expectRefusal(subject: string, call: Promise<unknown>, refusal: EndingName): Promise<void> {
     const isRefused = await this.unlessFailed(this.isRefused(call, refusal));
     if (isRefused !== undefined) this.predict(`whether ${subject} is refused`, isRefused, true);
@@ -169,7 +174,7 @@ export class RunStage {
   }
 
   /**
-   * Records an RpcError for the judges, unless it is expected or faults explain it. Other errors are bugs, and are
+   * Records an RpcError as a violation, unless it is expected or faults explain it. Other errors are bugs, and are
    * thrown.
    */
   noteError(error: unknown, ...expected: readonly ExpectedError[]): void {
@@ -184,12 +189,12 @@ export class RunStage {
     this.evidence.strayErrors.push({ text, at: this.run.nowMs });
   }
 
-  /** Records a result, and the one that its caller predicts. */
+  /** Records an actual and an expected value, which are compared after the run. */
   predict<T>(subject: string, actual: T, expected: T): void {
     this.evidence.predictions.push({ subject, actual, expected, at: this.run.nowMs });
   }
 
-  /** Requires of an activity that it is served after the faults. */
+  /** Registers an activity that must complete a request after the faults have ended. */
   expectService(activity: string): void {
     if (!this.evidence.servedAt.has(activity)) this.evidence.servedAt.set(activity, 0);
   }
@@ -201,12 +206,15 @@ export class RunStage {
     if (before !== undefined) servedAt.set(activity, Math.max(beganAt, before));
   }
 
-  /** Like `awaited`, in the background. An error fails the run. */
+  /** Runs `awaited` in the background. An error fails the run. */
   start(activity: string, work: () => Promise<unknown>): void {
     this.awaited(activity, work).catch((error) => this.run.fail(error));
   }
 
-  /** Runs an activity that the end of the run waits for. After a crash, its next life takes its place. */
+  /**
+   * Runs an activity that must finish before the run ends. If its app crashes, the restarted app resumes it under the
+   * same name.
+   */
   async awaited(activity: string, work: () => Promise<unknown>): Promise<void> {
     this.unfinished.add(activity);
     await work();

@@ -1,5 +1,5 @@
-// The traffic of a run's clients. It records how each unary call fails, and reports requests as they leave, so that
-// faults can hit them while they are pending.
+// Intercepts the traffic of a run's clients. It records failed unary calls, and reports outgoing requests so that
+// faults can be injected while those requests are pending.
 import type { Duplex } from "node:stream";
 import type { Prng } from "../../base/index.ts";
 import { type Client, type ConnectionOptions, IndeterminateError, RpcError } from "../../client/index.ts";
@@ -27,7 +27,7 @@ export interface TrafficObserver {
 }
 
 interface LinkObserver extends Pick<TrafficObserver, "reset"> {
-  /** Called before each packet that follows the handshake. Mostly it is a request. */
+  /** Called before each packet after the handshake. Most such packets are requests. */
   readonly sending: () => void;
 }
 
@@ -35,11 +35,11 @@ interface LinkObserver extends Pick<TrafficObserver, "reset"> {
 const GOAWAY = Uint8Array.of(0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
 export class ClientTraffic {
-  /** Each receives a sample of the requests, in the incarnation of their caller. */
+  /** Each listener receives a sample of the requests, and runs in the process that sends the request. */
   readonly listeners = new Set<(request: LeavingRequest) => void>();
   /**
-   * Texts with delays in ms. The first attempt of the next idempotent write that contains one stays in a proxy for that
-   * long, and its repetition overtakes it.
+   * Maps substrings to delays in ms. The first attempt of the next idempotent write that contains the substring is
+   * delayed, as if by a proxy, so that its retry overtakes it.
    */
   readonly overtaken = new Map<string, number>();
   readonly #run: SeedRun;
@@ -53,7 +53,7 @@ export class ClientTraffic {
     this.#observer = observer;
   }
 
-  /** A client of the calling incarnation. */
+  /** Creates a client in the calling process. */
   connect({ waitsForLeader = false, memberTimeoutMs, opened, ...options }: TrafficOptions): Client {
     let isSampled = false;
     const client = this.#run.client(options, (socket) => {
@@ -154,17 +154,17 @@ export class ClientLink {
     this.#socket.destroy(Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET", syscall: "read" }));
   }
 
-  /** Lets this many packets arrive. A reset takes the place of the next. With Infinity, none does. */
+  /** Delivers this many more packets, and then resets the connection. Pass Infinity to cancel the reset. */
   resetAfter(packets: number): void {
     this.#packetsLeft = packets;
   }
 
-  /** Makes the member refuse the leaving request and all later ones, as a draining proxy does. */
+  /** Makes the member reject the outgoing request and all later requests, as a draining proxy does. */
   refuseStreams(): void {
     this.#isGoAwayDue = true;
   }
 
-  /** From now on, all that the member sends takes `ms` longer. */
+  /** Delays all further data from the member by `ms`. */
   delayAnswers(ms: number): void {
     const socket = this.#socket;
     const push = socket.push.bind(socket);
@@ -181,7 +181,7 @@ export class ClientLink {
     this.#socket.cork();
   }
 
-  /** Delays all that the member sends, until the result is called. Requests still reach it. */
+  /** Holds back data from the member until the returned function is called. Requests still reach the member. */
   stall(): () => void {
     this.#socket.pause();
     return () => void this.#socket.resume();

@@ -9,9 +9,12 @@ export type Area = (typeof AREAS)[number];
 export const LOCK_NAME = "leased/lock";
 export const ELECTION_NAME = "leased/election";
 export const LEASED_PREFIX = "leased/";
-/** A write of the key with this suffix accompanies each deletion of a key that may expire, in the same revision. */
+/**
+ * Every explicit deletion of a key with a TTL also writes the key plus this suffix, in the same revision. That lets the
+ * checker distinguish deletion from expiry.
+ */
 export const DELETION_SUFFIX = "/deleted";
-/** Each key below it is changed by one caller only. */
+/** Each key under this prefix is changed by only one caller. */
 export const PRIVATE_PREFIX = "private/";
 /** The keys of transactions and jobs, which all apps change. */
 export const SHARED_PREFIX = "shared/";
@@ -24,16 +27,16 @@ export const SECRET_KEY = "secret";
 
 export type RunUser = "root" | "ann" | "bob";
 
-/** What a call needs permission for. */
+/** The permission that a call requires. */
 export interface AreaAccess {
   readonly area: Area;
   readonly type: "read" | "write";
 }
 
-/** The operator lends ann's role to bob now and then. */
+/** The operator occasionally grants ann's role to bob, and then revokes it. This temporary grant is called the loan. */
 export const LOAN = { user: "bob", role: "ann" } as const;
 
-/** The permissions, stated a second time for the judges. "on loan": only while bob has ann's role. */
+/** An independent specification of the permissions, for the checkers. "on loan" means only while bob has ann's role. */
 export function whenPermitted(user: RunUser, { area, type }: AreaAccess): "always" | "on loan" | "never" {
   if (user === "root" || area === `${user}/`) return "always";
   if (user === "bob") return "on loan";

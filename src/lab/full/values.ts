@@ -1,9 +1,9 @@
-// Large values. Each consists of a mark, a length, and a filler that follows from both. So the evidence needs only the
-// mark, and a misplaced byte still shows.
+// Generates large values, each made of a unique ID (its mark), a length, and deterministic filler. The evidence stores
+// only the mark, yet a corrupted byte is still detected.
 
 const LARGE = /^(\S+) (\d+) \|/;
 
-/** Counts upwards, so that no part of it equals another. */
+/** A sequence of increasing numbers, so that the filler never repeats. */
 let filler = "";
 
 export function largeValue(mark: string, length: number): string {
@@ -11,7 +11,7 @@ export function largeValue(mark: string, length: number): string {
   return `${mark} ${length} |${filler.slice(0, length)}|${mark}`;
 }
 
-/** The mark of a large value that is intact. Other values are returned as they are, or cut short. */
+/** Reduces an intact large value to its mark. Any other value is flagged as damaged, or truncated to 200 characters. */
 export function reducedValue(value: string): string {
   const [, mark, length] = LARGE.exec(value) ?? [];
   if (mark === undefined) return value.slice(0, 200);

@@ -1,5 +1,5 @@
-// Campaigns with made-up runs: what becomes of seeds that fail, throw, kill their worker or hang, and of a campaign
-// that is cut short.
+// Tests the runner of seed batches (`Campaign`) with fake runs: seeds that fail, throw, kill their worker or hang, and
+// interrupted batches.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,7 @@ import type { Oddity } from "./odd-worker.ts";
 
 const JOB: ClusterJob = { kind: "cluster", twice: false };
 
-/** A campaign with made-up runs; `told` are the failures in the order in which a user sees them. */
+/** Creates a batch of fake runs. `told` collects the failures in the order in which they are reported. */
 function oddCampaign(options: Pick<CampaignOptions, "seeds"> & Partial<CampaignOptions>): {
   readonly campaign: Campaign;
   readonly told: FailedSeed[];

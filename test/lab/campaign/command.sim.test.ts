@@ -1,4 +1,4 @@
-// The command as a user types it: exit statuses, messages, reports, traces, and what Ctrl-C leaves.
+// Tests `keelson simulate` from the command line: exit statuses, messages, reports, traces and Ctrl-C.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -166,7 +166,7 @@ test("whole members: a campaign, and one seed of it again", () => {
   assert.ok(totals.operations > 20);
 });
 
-/** Extends a campaign by `step` seeds until it has reached these situations. Resolves with its last seed. */
+/** Extends a batch by `step` seeds until these coverage counters are nonzero. Returns the last seed. */
 async function campaignThatReaches(
   situations: readonly string[],
   { words, report, step }: { readonly words: readonly string[]; readonly report: string; readonly step: number },

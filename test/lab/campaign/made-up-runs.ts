@@ -1,4 +1,4 @@
-// Runs that cost no time, and differ from seed to seed in everything that a report adds up.
+// Fake simulation runs that finish instantly, and that vary by seed in every field that a report aggregates.
 import { Prng } from "../../../src/base/index.ts";
 import type { Job, Task, TaskReport } from "../../../src/lab/campaign/job.ts";
 

@@ -1,4 +1,4 @@
-// A worker of `keelson simulate` that answers with made-up runs.
+// A `keelson simulate` worker that returns fake results.
 import { serve } from "../../../src/lab/campaign/serve.ts";
 import { madeUpRun } from "./made-up-runs.ts";
 

@@ -1,5 +1,5 @@
-// Shards merge into the report of a single run, for any seeds, number of shards and order; and what doesn't belong
-// together is refused.
+// Tests that shard reports merge into the report of an unsharded run, for any seeds, shard count and order, and that
+// incompatible reports are rejected.
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
@@ -57,7 +57,7 @@ function seedsOf({ seeds, shard }: Plan): SeedRange {
   return shard === undefined ? seeds : seedsOfShard(seeds, shard);
 }
 
-/** The report of a campaign whose runs finish in a random order. */
+/** The report of a seed batch whose runs finish in a random order. */
 function tallied(plan: Plan, order = new Prng(1)): CampaignReport {
   const { job } = plan;
   const { from, to } = seedsOf(plan);
@@ -73,9 +73,7 @@ function tallied(plan: Plan, order = new Prng(1)): CampaignReport {
   return written({ totals, samples, done, partlyDone: [], wallMs: 1_000, isInterrupted: false }, plan);
 }
 
-/**
- * The report of a campaign with a worker process. With `isCut` it stops at its first failure, as if it had been killed.
- */
+/** Runs a seed batch in a worker process. With `isCut`, it stops at its first failure, as if it had been killed. */
 async function executed(
   plan: Plan,
   { earlier, isCut = false }: { earlier?: CampaignReport; isCut?: boolean } = {},

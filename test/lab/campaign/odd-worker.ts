@@ -1,13 +1,13 @@
-// A worker of `keelson simulate` whose runs are made up: most are sound, at once.
+// A `keelson simulate` worker with fake runs. Most seeds pass instantly, and a few fail in specific ways.
 import type { RunTask, TaskReport } from "../../../src/lab/campaign/job.ts";
 import { serve } from "../../../src/lab/campaign/serve.ts";
 
-/** What goes wrong with a seed. */
+/** The way in which a seed fails. */
 export type Oddity = "violation" | "throws" | "dies" | "hangs";
 
 const ODDITIES: Readonly<Record<string, Oddity>> = { 13: "violation", 14: "throws", 15: "dies", 16: "hangs" };
 
-/** Seeds from here on are sound and take a while. */
+/** Seeds from this number on pass after a short delay. */
 const LASTING = 100;
 
 const SOUND: TaskReport = {
@@ -19,7 +19,7 @@ const SOUND: TaskReport = {
   traceHash: "0123456789abcdef",
 };
 
-/** A sound seed, whose worker gets the signal that a scheduler sends to all processes of a job. */
+/** A passing seed whose worker receives SIGTERM, as when a scheduler signals all processes of a job. */
 const SIGNALLED = "17";
 
 const run: RunTask = ({ seed }) => {
@@ -40,7 +40,7 @@ const run: RunTask = ({ seed }) => {
   }
 };
 
-/** Works without pause, as a run does. */
+/** Blocks the event loop, as a real run does. */
 function wait(ms: number): TaskReport {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
   return SOUND;

@@ -1,8 +1,8 @@
-// The parts of a campaign's report and summary that merging must reproduce exactly. docs/lab/shards.md lists the
-// others.
+// Removes machine-dependent fields from reports and summaries, leaving the parts that merging must reproduce exactly.
+// docs/lab/shards.md lists the removed fields.
 import type { CampaignReport } from "../../../src/lab/campaign/index.ts";
 
-/** As text, so that the order of fields counts. */
+/** Returns JSON text, so that the order of fields is compared too. */
 export function reportWithoutMachines(report: CampaignReport): string {
   const totals = { ...report.totals, busyMs: 0 };
   const figures = { virtualHours: report.figures.virtualHours };

@@ -1,4 +1,4 @@
-// The shipped transport and start run in simulations, so they must reach the machine only through their ports.
+// The production transport and startup code run in simulations, so they must do all I/O through injected interfaces.
 import assert from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { test } from "node:test";

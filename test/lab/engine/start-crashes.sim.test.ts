@@ -1,4 +1,4 @@
-// The shipped start of a lone member, crashed at every pair of points between its changes of files.
+// Crashes the production startup code of a single-member cluster at every pair of points between its file changes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -18,11 +18,12 @@ import {
 } from "../../../src/lab/engine/index.ts";
 
 const CHANGES_MAX = 14;
-/** Each decides differently what a crash takes. */
+/** Each seed loses different unsynced data in a crash. */
 const SEEDS = 6;
 
 /**
- * Starts a process, and crashes it after that many changes, or else once its member runs. Returns why it has exited.
+ * Starts a member, and crashes it after `changes` file changes or once it is running. Returns the exit reason if the
+ * server exited before the crash.
  */
 async function start(
   disk: VirtualFiles,

@@ -1,7 +1,7 @@
-// Every public method and option of the client, and what checks it: a workload of the system `full` with the rule that
-// judges it, or else an ordinary test. A method or an option without a row doesn't compile.
+// Maps every public client method and option to its check: either a workload of the simulated system `full` and the
+// rule that verifies it, or an ordinary test. A missing row is a compile error.
 //
-// client-methods.sim.test.ts watches seeds until each workload has made the calls that its rows claim.
+// client-methods.sim.test.ts runs seeds until each workload has made the calls that are listed for it.
 import type {
   AuthCalls,
   Client,
@@ -30,7 +30,7 @@ type ArgumentOf<Method> = Method extends {
   ? First[number] | Second[number] | Third[number]
   : never;
 
-/** Every object of options has `signal`, except the parts of a `txn`. */
+/** The option names of an argument. Options objects are recognized by `signal`, or by the fields of a `txn`. */
 type OptionOf<Argument> = Argument extends unknown
   ? Extract<keyof Argument, "signal" | keyof TxnParts> extends never
     ? never
@@ -188,10 +188,10 @@ const MAINTENANCE: Rows<MaintenanceCalls> = {
   snapshot: { call: ADMIN, signal },
 };
 
-/** By the owner's field in a client. */
+/** The tables, keyed by the client property that has the methods. */
 export const METHODS = { client: CLIENT, auth: AUTH, cluster: CLUSTER, maintenance: MAINTENANCE };
 
-/** The options of `new Client`. The simulator puts itself in place with the two internal ones. */
+/** The options of `new Client`, except for two internal options that the simulator uses to hook in. */
 export const CLIENT_OPTIONS: Readonly<Record<Exclude<keyof ClientOptions, "dialer" | "holderName">, Check>> = {
   endpoints: by("stage", "service returns after the last fault"),
   credentials: by("stage", "no permitted call is denied"),

@@ -10,10 +10,10 @@ import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
 const LOOK_EVERY_MS = 100;
 const LIMIT_MS = 200_000;
-/** Until the cluster has its newest version, and all members have recorded it. */
+/** The time for the cluster to reach its newest version, and for all members to record it. */
 const SETTLING_MS = 2000;
 
-/** Declares a test whose script begins when three hosts have formed a cluster. A writer runs beside it. */
+/** Declares a test whose script begins when three hosts have formed a cluster. A writer runs concurrently. */
 export function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
   test(name, () =>
     inTurn(async () => {

@@ -1,5 +1,5 @@
-// Rows of "What each failure costs" in docs/guarantees.md that random seeds of the system `join` never stage, or only
-// excuse. The system's safety rules judge these runs, too.
+// Tests the rows of "What each failure costs" in docs/guarantees.md that random runs of the simulated system `join`
+// never reach, or exempt from their checks. The system's safety rules apply to these runs too.
 import assert from "node:assert/strict";
 import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
 import { recovery } from "../../../src/lab/join/ending.ts";
@@ -9,7 +9,7 @@ import type { JoinStage } from "../../../src/lab/join/stage.ts";
 import { throughout, type Waiting } from "../../../src/lab/join/waiting.ts";
 import { episode } from "./episode.ts";
 
-/** Longer than a seed listens, and than a restarted member delays an election. */
+/** Longer than an initial member waits for its peers, and longer than a restarted member delays an election. */
 const WATCHED_MS = 15_000;
 
 /** Restarts the machines together, and calls `change` for each while all are down. */
@@ -42,7 +42,7 @@ episode("a majority that has moved waits, and continues with its ids once the la
   reboot(stage, majority, move);
   yield* requireWaiting(stage, majority);
   reboot(stage, stage.machines.slice(0, 1), move);
-  reboot(stage, majority, () => undefined); // their flags get its new address
+  reboot(stage, majority, () => undefined); // restart them, so that their flags include the last voter's new address
   yield* recovery(stage);
   assert.equal(stage.counts["runs with an exclusion"], 0);
   assert.deepEqual(stage.machines.map(idOn), ids);

@@ -1,4 +1,5 @@
-// The limits of fork detection that docs/reference/disk-rollback.md lists. If a limit is lifted, correct that page.
+// Tests the limits of detecting diverged histories ("forks"), as listed in docs/reference/disk-rollback.md. If a limit
+// is lifted, update that page.
 //
 // All volumes are restored. Only the newer member's volume has the key NEWER. The two older members start first, elect
 // a leader, and put the key OLDER.
@@ -17,7 +18,7 @@ import { episode } from "./episode.ts";
 const NEWER = "newer";
 const OLDER = "older";
 const STEP_MS_MAX = 60_000;
-/** Until a member has stored all that it has applied. */
+/** The time for a member to persist everything that it has applied. */
 const STORING_MS = 2000;
 /** More elections than a restart takes. */
 const TERMS_AHEAD = 5;
@@ -29,7 +30,7 @@ const isReady = ({ server }: JoinMachine): boolean => server?.member?.isReady ==
 const leads = ({ server }: JoinMachine): boolean => server?.member?.served.replica.role === "leader";
 const hasForked = (machine: JoinMachine): boolean => identityOn(machine)?.forked === true;
 
-/** Those of the two keys that the member's store has. */
+/** Returns which of the keys NEWER and OLDER the member's store contains. */
 function keysOn(machine: JoinMachine): readonly string[] {
   return [NEWER, OLDER].filter((key) => memberOn(machine).watchable.store.countKeys({ key: encodeText(key) }) > 0);
 }
@@ -40,7 +41,7 @@ async function put(member: ReplicatedMember, key: string, times = 1): Promise<vo
     assert.ok(!("refused" in (await member.execute({ type: "put", request }))));
 }
 
-/** The steps of a fork. */
+/** Scripts the steps that make the members' histories diverge. */
 class Fork {
   readonly newer: JoinMachine;
   readonly older: readonly JoinMachine[];
@@ -51,7 +52,7 @@ class Fork {
 
   /** Takes the snapshots of the older volumes, once no write is in flight. */
   static *begin(stage: JoinStage): Generator<void, Fork> {
-    // Committed entries will be lost, so the stage's judge and writer must ignore this cluster.
+    // Committed entries will be lost, so the stage's checker and writer must ignore this cluster.
     for (const machine of stage.machines) {
       stage.foreignIds.add(peerClusterId(identityOn(machine) ?? assert.fail()));
       machine.inspectDirectory();
@@ -72,7 +73,7 @@ class Fork {
     return this.#stage.machines.find(leads) ?? assert.fail("no member leads");
   }
 
-  /** Whether the newer member's former files are in the directory for those of a removed member. */
+  /** Whether the newer member's old files have been quarantined. */
   get isMovedAside(): boolean {
     return this.newer.directory.files.exists(`${DATA_LAYOUT.member}.removed-${idText(this.newerId)}`);
   }

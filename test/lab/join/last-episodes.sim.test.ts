@@ -1,4 +1,5 @@
-// Each last episode of the system `join`, on one member and on several. A seed only chooses the victims and the delays.
+// Runs each final scenario ("last episode") of the simulated system `join`, including cases that affect several
+// members. The seed chooses only the affected members and the delays.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";

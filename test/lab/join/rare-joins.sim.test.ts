@@ -1,5 +1,5 @@
-// Situations of the system `join` that few seeds reach. Each has a written plan, in which a seed only chooses the
-// victim and the delays.
+// Tests situations of the simulated system `join` that few seeds reach. Each has a fixed plan, and the seed chooses
+// only the affected member and the delays.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,7 +9,7 @@ import type { JoinSituation } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
-/** Runs the plan until a seed needs this exclusion. No seed on the way may break a rule. */
+/** Runs seeds until one reaches this exclusion, a case that needs manual intervention. All seeds must pass. */
 async function reachExclusion(exclusion: JoinSituation, changes: Partial<JoinPlan>): Promise<void> {
   await searchSeeds(exclusion, 60, async (seed) => {
     const { violation, coverage } = await simulateJoinSeed(`${seed}`, { plan: { ...THREE_CALM_HOSTS, ...changes } });

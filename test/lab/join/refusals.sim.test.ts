@@ -1,4 +1,5 @@
-// With `auto`, few damaged members may refuse to start. The operator's help for those counts as an exclusion.
+// With automatic membership, a corrupt member may refuse to start in only a few cases. The simulator counts each as an
+// "exclusion", a case that needs manual intervention.
 import assert from "node:assert/strict";
 import { DATA_LAYOUT, flipBit } from "../../../src/lab/engine/index.ts";
 import { recovery } from "../../../src/lab/join/ending.ts";
@@ -10,7 +11,7 @@ import { episode } from "./episode.ts";
 
 type Damage = (machine: JoinMachine, stage: JoinStage) => void;
 
-/** Longer than a seed listens for other members. */
+/** Longer than an initial member waits for its peers. */
 const ALONE_MS = 15_000;
 
 const DAMAGES: Readonly<Record<string, Damage>> = {

@@ -1,4 +1,4 @@
-// The simulator finds leaders that can't cope with a full link.
+// Tests that the simulator detects leaders that cannot cope with a saturated link.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {

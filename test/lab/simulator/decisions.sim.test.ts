@@ -1,4 +1,4 @@
-// The effects of holds, stalls and connections on a cluster of members, one scenario each.
+// Tests how held messages, disk stalls and refused connections affect a simulated cluster, with one scenario each.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { type Decision, defaultDatabase, defaultSettings, runScenario } from "../../../src/lab/simulator/index.ts";

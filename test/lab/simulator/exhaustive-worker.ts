@@ -1,10 +1,10 @@
-// Runs in a worker: patches what it loads, then searches exhaustively.
+// A worker thread that applies source patches and then runs the exhaustive search.
 import { parentPort, workerData } from "node:worker_threads";
 import type { ExhaustiveResult, SearchBounds } from "../../../src/lab/simulator/index.ts";
 import { patchModules } from "../../mutations/patched-modules.ts";
 import type { Patch } from "../../mutations/planted-bug.ts";
 
-/** What a worker is to do. */
+/** The worker's input. */
 export interface ExhaustiveTask {
   readonly patches: readonly Patch[];
   readonly bounds: SearchBounds;

@@ -1,4 +1,4 @@
-// The exhaustive search finds nothing in the core, and finds what is planted there.
+// Tests that the exhaustive search finds no violation in the Raft core, but does find injected bugs.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { type Decision, defaultSettings, runScenario } from "../../../src/lab/simulator/index.ts";
 
-/** The leader n2 dies while it writes its own removal, which makes n1 indispensable. Then n1 is to lose its disk. */
+/**
+ * Crashes the leader n2 while it writes its own removal, which makes n1 essential for a quorum. Then tries to wipe n1's
+ * disk, and returns the number of disks that were wiped.
+ */
 function disksLost({ damage, wipeAt }: { damage: number; wipeAt: number }, more: readonly Decision[] = []) {
   const { violation, coverage } = runScenario({
     seed: "1",

@@ -1,5 +1,5 @@
-// The model oracle in runs that no seed draws, but that a scenario file or the playground can describe. Planted bugs
-// show that it can fail.
+// Tests the reference model in runs that no seed generates, but that a scenario file or the playground can describe.
+// The mutation tests show that the model can detect bugs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaLimits } from "../../../src/db/replica/index.ts";

@@ -1,4 +1,4 @@
-// Clusters under random faults, of the bare core and of whole members. Size, limits, load and faults differ from seed
+// Clusters under random faults, both Raft-only and with full members. Size, limits, load and faults differ from seed
 // to seed. Every rule is checked at every event, and in the end everything heals and the cluster must recover.
 //
 //   KEELSON_SEED=17       runs one seed

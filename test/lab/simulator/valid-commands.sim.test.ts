@@ -1,5 +1,6 @@
-// Whatever passes validation applies, in any state: on the member that proposed it, on those that decode it from the
-// log, and after a restart. Unlike the simulator's calls, these commands carry the extremes of every number and text.
+// Tests that any command that passes validation can be applied in any state: on the proposing member, on members that
+// decode it from the log, and after a restart. Unlike the simulator's calls, these commands use extreme numbers and
+// strings.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -24,7 +25,7 @@ const key = fc.constantFrom(...KEYS, bytes(""), bytes("\0"));
 const permission = fc.record({ type: fc.constantFrom(...PERMISSION_TYPES), key, rangeEnd: key });
 const passwordHash = fc.option(text, { nil: undefined });
 
-/** For each type of a union, the generators of its other fields. A new type doesn't compile until it is drawn. */
+/** The field generators for each type of a union. A new type without generators is a compile error. */
 type Fields<Union extends { readonly type: string }> = {
   readonly [Each in Union as Each["type"]]: {
     readonly [Name in keyof Omit<Each, "type" | "by">]: fc.Arbitrary<Each[Name]>;
@@ -104,7 +105,7 @@ const signedCommand = fc
   )
   .map(([command, by]): MemberCommand => ({ ...command, by }));
 
-/** With these, a drawn `enable` turns authentication on. */
+/** Creates the root user, so that a generated `enable` command can succeed. */
 const ROOT: readonly AuthChange[] = [
   { type: "user-add", user: "root", passwordHash: undefined },
   { type: "user-grant", user: "root", role: "root" },

@@ -1,4 +1,4 @@
-// The judges of key-value calls: their answers and errors against the store's history, and against each other.
+// Checks the responses and errors of key-value calls against the store's history, and against each other.
 
 import { inspect, isDeepStrictEqual } from "node:util";
 import type { TransactionInput, TransactionOutput } from "../../checker/index.ts";
@@ -48,8 +48,8 @@ export function errorsWithoutCause({ strayErrors }: RunEvidence): readonly strin
 }
 
 /**
- * The history gives the revision of each write, also of one whose outcome is unknown. The checker verifies that order;
- * it doesn't trust it.
+ * Checks linearizability. The history gives the revision of every applied write, even if its outcome is unknown. The
+ * checker takes that order as a hint, and verifies it.
  */
 export function notLinearizable({ calls, log }: RunEvidence): readonly string[] {
   const revisions = revisionsByValue(log);

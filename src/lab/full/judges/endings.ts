@@ -1,11 +1,11 @@
-// The judges of failed calls: the code and the class of each error, and the time that it took.
+// Checks the status code, error class and duration of failed calls.
 import { ENDINGS, findEnding } from "../endings.ts";
 import type { FailedCall, RunEvidence } from "../evidence.ts";
 import { secondsText } from "./calls.ts";
 
 /** As in etcd, these services replace some codes with "unknown". */
 const DROPS_CODES = /^\/v3(lock|election)pb\./;
-/** A call may sign in, be refused, sign in again and be repeated. Each step has the whole timeout. */
+/** A call may authenticate, have its token rejected, authenticate again and retry. Each step gets the full timeout. */
 const STEPS_WITH_SIGN_IN = 4;
 const LATE_MS_MAX = 200;
 

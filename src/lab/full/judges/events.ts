@@ -23,7 +23,7 @@ export function eventsOutOfOrder(log: readonly SeenEvent[]): readonly string[] {
   return found.slice(0, 5);
 }
 
-/** The first place at which `events` isn't what is due. */
+/** Reports the first difference between the received `events` and the expected events, `due`. */
 export function eventsDifferFrom(due: readonly SeenEvent[], events: readonly SeenEvent[]): readonly string[] {
   const at = Array.from({ length: Math.max(due.length, events.length) }).findIndex(
     (_, index) => show(due[index]) !== show(events[index]),
@@ -52,7 +52,7 @@ export function valuesAfter(log: readonly SeenEvent[]): ReadonlyMap<string, stri
   return values;
 }
 
-/** The keys whose values aren't those that the events leave. */
+/** Reports the keys whose values differ from the result of replaying the events. */
 export function valuesDifferFrom(log: readonly SeenEvent[], values: ReadonlyMap<string, string>): readonly string[] {
   const due = valuesAfter(log);
   return [...new Set([...due.keys(), ...values.keys()])]

@@ -1,12 +1,13 @@
-// The judges of keys that expire. They follow each key through the history, and derive from its writes when it may end.
+// Checks key TTLs. It follows each key through the history, and derives the allowed expiry time from the key's writes.
 //
-// The cluster reads its clock at some moment between a write's call and its answer. So a deadline is known within a
-// window: a put with a TTL of 2 s that is called at 1.0 s and answered at 1.1 s ends its key between 3.0 s and 3.1 s.
+// The cluster reads its clock at some point between a write's call and its response, so the deadline is known only
+// within a window. If a put with a TTL of 2 s is called at 1.0 s and returns at 1.1 s, its key expires between 3.0 s
+// and 3.1 s.
 import type { ExpiringWrite, RunEvidence } from "../evidence.ts";
 import { DELETION_SUFFIX } from "../users.ts";
 import { secondsText } from "./calls.ts";
 
-/** A key from one change until the next. Both times are Infinity if it is permanent. */
+/** The state of a key between two changes. Both expiry bounds are Infinity if the key is permanent. */
 interface KeyState {
   readonly value: string;
   readonly lease: bigint;
@@ -19,15 +20,17 @@ interface Change {
   readonly key: string;
   readonly revision: number;
   readonly before: KeyState | undefined;
-  /** Undefined: the key is gone. */
+  /** Undefined if the key was deleted or has expired. */
   readonly after: KeyState | undefined;
   /** Undefined for a put that no write explains. */
   readonly cause: ExpiringWrite | "deletion" | "expiry" | undefined;
 }
 
-/** A leader ends keys at its ticks, a few of which may pass while an earlier entry is on its way. */
+/**
+ * The allowed expiry delay. The leader expires keys on ticks, and a few ticks may pass while an earlier entry commits.
+ */
 const OVERDUE_MS_MAX = 400;
-/** The cluster's time has whole milliseconds. */
+/** Cluster time is rounded to whole milliseconds. */
 const ROUNDING_MS = 2;
 
 export function wrongExpiringWrites(evidence: RunEvidence): readonly string[] {
@@ -78,7 +81,7 @@ function mistakeOf(write: ExpiringWrite, changes: readonly Change[], evidence: R
   if (value !== after.value || lease !== after.lease)
     return `reported ${value} with lease ${lease}, and wrote ${after.value} with lease ${after.lease}`;
   if (expiresAt === undefined || (isPermanent && expiresAt === Number.POSITIVE_INFINITY)) return undefined;
-  // The remaining time is measured before the answer travels, and is never negative.
+  // The member measures the remaining TTL before sending the response, and never reports a negative TTL.
   const { ahead, behind } = evidence.clockErrorMs;
   const latest = Math.max(after.latestEnd + behind + outcome.at - write.invokedAt, outcome.at);
   const fits = after.earliestEnd - ahead - ROUNDING_MS <= expiresAt && expiresAt <= latest + ROUNDING_MS;

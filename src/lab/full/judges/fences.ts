@@ -1,5 +1,5 @@
-// The judge of fencing tokens. Among the holders of a lock it also checks mutual exclusion: if two of them rely on the
-// lock at the same time, the one with the lower fence reports it after the other has.
+// Checks that fencing tokens never decrease. This also checks mutual exclusion: if two clients use a lock at the same
+// time, the client with the lower token reports it after the other client has reported the higher token.
 import type { FenceSighting, RunEvidence } from "../evidence.ts";
 import { secondsText } from "./calls.ts";
 

@@ -1,4 +1,5 @@
-// The safety rules of the system `full`. A judge is a function of the evidence alone, and returns one line per finding.
+// The safety rules of the simulated system `full`. Each rule has a checker ("judge"), which is a pure function of the
+// recorded evidence and returns one line per violation.
 
 import type { FullRule } from "../../rules/index.ts";
 import type { RunEvidence } from "../evidence.ts";
@@ -21,7 +22,7 @@ import { lostUpdates, sumsThatNeverExisted, wrongJobRuns } from "./recipes.ts";
 import { registersNotLinearizable } from "./registers.ts";
 import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
 
-/** In the order in which they are asked. The history comes first, because the others rely on it. */
+/** The checkers run in this order. The history is checked first, because the other checkers rely on it. */
 const JUDGES = {
   "the history has every revision once": brokenHistory,
   "no answer without permission": servedWithoutPermission,
@@ -55,7 +56,7 @@ export const CLIENT_RULES = Object.keys(JUDGES) as readonly ClientRule[];
 
 const FINDINGS_SHOWN = 5;
 
-/** The first rule that the evidence breaks. Undefined: none. */
+/** Returns the first rule that the evidence violates, or undefined if all rules hold. */
 export function judgeEvidence(
   evidence: RunEvidence,
 ): { readonly rule: ClientRule; readonly detail: string } | undefined {

@@ -1,4 +1,4 @@
-// Sound evidence passes, and each rule fails when one mistake is planted into it.
+// Tests that valid evidence passes, and that each rule detects violations that are injected into the evidence.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TransactionStep } from "../../checker/index.ts";
@@ -41,7 +41,7 @@ const LOST_PUT = {
 } as const;
 const LEASE_CALL = { register: "lease", name: "call" };
 
-/** Adds or replaces a call. By default it is ann's put of its mark, with an unknown outcome. */
+/** Adds or replaces a call. By default, the user ann puts the value `mark`, with an unknown outcome. */
 function call(evidence: RunEvidence, mark: string, fields: Partial<RecordedCall>): void {
   const access = { area: "ann/", type: "write" } as const;
   const usual = {
@@ -56,7 +56,7 @@ function call(evidence: RunEvidence, mark: string, fields: Partial<RecordedCall>
   evidence.calls.set(mark, { ...usual, mark, ...fields });
 }
 
-/** Ann writes v1. Bob writes v2 with her role, and gets no answer. Then app1 holds the lock, and after it app2. */
+/** Ann writes v1. Bob writes v2 with her role, and gets no response. Then app1 holds the lock, and after it app2. */
 function soundEvidence(): RunEvidence {
   const evidence = new RunEvidence();
   evidence.authRevision = 1;
@@ -134,7 +134,10 @@ interface Expiry {
   readonly endAt?: number;
 }
 
-/** By default, a correct life of a key: it gets a deadline between 3.0 s and 3.1 s, which an increment keeps. */
+/**
+ * Adds a key with a TTL. By default its history is valid: a put sets a deadline of 3.0 to 3.1 s, which an increment
+ * keeps.
+ */
 function expire({
   leases = [1n, 1n],
   readAt = 3400,

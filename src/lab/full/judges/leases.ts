@@ -4,15 +4,15 @@ import type { SeenEvent } from "./events.ts";
 /** A key that is put once, with a lease. */
 export interface LeasedKey {
   readonly key: string;
-  /** Its owner may rely on the lease until this time. */
+  /** The key's owner may rely on the lease until this time. */
   lastsUntil: number;
-  /** When a member first answered that the lease doesn't exist. */
+  /** When a member first reported that the lease does not exist. */
   readonly expiredAt?: number | undefined;
 }
 
 /**
- * The keys that were gone while their owners could rely on them. `seenAt` has the time at which each revision was first
- * received. That is an upper bound of a deletion's time, so a slow watcher causes no false alarm.
+ * Reports keys that were deleted while their leases should still have been valid. `seenAt` holds the time at which each
+ * revision was first received. That is an upper bound on the deletion time, so a slow watcher causes no false alarm.
  */
 export function earlyDeletions(
   keys: readonly LeasedKey[],

@@ -1,12 +1,13 @@
-// The judges of permissions, in both directions.
+// Checks access control: forbidden calls must be denied, and permitted calls must not be.
 import type { RunEvidence } from "../evidence.ts";
 import { whenPermitted } from "../users.ts";
 import { callText, secondsText } from "./calls.ts";
 import { revisionsByValue } from "./events.ts";
 
 /**
- * A call that needs the loan must overlap one. A write of unknown outcome counts if it was applied, and has no end. An
- * event lasts from its write until its delivery.
+ * Reports calls and watch events that were served without permission. A call that needs the temporarily granted role
+ * must overlap a period in which the role was granted (a "loan"). A write with an unknown outcome counts only if it was
+ * applied, and its interval has no end. A watch event's interval runs from its write to its delivery.
  */
 export function servedWithoutPermission({
   authRevision,

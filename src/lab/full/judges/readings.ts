@@ -1,10 +1,11 @@
-// The judge of readings. It rebuilds the keys of a revision from the history, and answers the same query on them.
+// Checks read results by rebuilding the keys at the read's revision from the history, and running the same query on
+// them.
 import { isDeepStrictEqual } from "node:util";
 import type { RangeQuery, RangeReading, RunEvidence, SeenKey } from "../evidence.ts";
 import { inspected } from "./calls.ts";
 import { isQueued } from "./leases.ts";
 
-/** For each key, in the order of keys: its state after each of its changes. Undefined: deleted. */
+/** The state of each key after each of its changes, sorted by key. The state is undefined after a deletion. */
 type KeyHistories = readonly (readonly [key: string, changes: readonly KeyChange[]])[];
 
 interface KeyChange {

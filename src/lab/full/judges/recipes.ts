@@ -1,4 +1,4 @@
-// The judges of `transaction`, `update` and `once`, by the invariants of the programs that use them.
+// Checks `transaction`, `update` and `once` through the invariants of the workloads that use them.
 import type { RunEvidence } from "../evidence.ts";
 import { ACCOUNT_PREFIX, COUNTER_KEY } from "../users.ts";
 import { secondsText } from "./calls.ts";
@@ -31,7 +31,10 @@ export function sumsThatNeverExisted({ audits }: RunEvidence): readonly string[]
     );
 }
 
-/** With "rerun", only an interruption excuses a second run. With "skip", it only excuses a claim without a run. */
+/**
+ * Checks that each job runs exactly once. After an interruption, a "rerun" job may run twice, and a "skip" job may be
+ * recorded without having run.
+ */
 export function wrongJobRuns({ jobs, log }: RunEvidence): readonly string[] {
   const stored = valuesAfter(log);
   return [...Map.groupBy(jobs, ({ key }) => key)].flatMap(([key, calls]) => {

@@ -1,8 +1,9 @@
-// The judge of state that has no revisions, such as leases, users and members. Each piece is a register of one bit.
+// Checks the linearizability of state without revisions, such as leases, users and members. The existence of each item
+// is modelled as a one-bit register.
 import { checkHistory, type TransactionStep, transactionsModel } from "../../checker/index.ts";
 import type { RegisterCall, RunEvidence } from "../evidence.ts";
 
-/** A search that gives up has found nothing. */
+/** Reports non-linearizable registers. A search that exhausts its budget does not count as a violation. */
 export function registersNotLinearizable({ registerCalls }: RunEvidence): readonly string[] {
   return [...Map.groupBy(registerCalls, ({ register }) => register).values()].flatMap((calls) => {
     const history = calls.map((call, index) => ({

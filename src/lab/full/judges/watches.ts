@@ -1,4 +1,5 @@
-// The judges of watches: the witness's history has no gaps, and every other watcher received its part of it.
+// Checks watches. The history recorded by the witness (a watcher on all keys) must have no gaps, and every other
+// watcher must have received the matching events of that history.
 import type { RunEvidence } from "../evidence.ts";
 import { inspected } from "./calls.ts";
 import { eventsDifferFrom, eventsOutOfOrder } from "./events.ts";
@@ -13,7 +14,7 @@ export function brokenHistory({ log }: RunEvidence): readonly string[] {
   return [...eventsOutOfOrder(log), ...gaps];
 }
 
-/** A watcher may end at any time, but only between revisions. */
+/** Reports missing, extra and reordered events. A watcher may stop at any time, but never within a revision. */
 export function wrongEvents(evidence: RunEvidence): readonly string[] {
   return evidence.watches.flatMap((watch) => {
     const { app, query, batches, progress = 0 } = watch;

@@ -1,4 +1,4 @@
-// One activity of an app, and its loop.
+// An actor runs one workload activity of an app in a loop. This module has the loop and its timing helpers.
 import type { Prng } from "../../../base/index.ts";
 import type { Client } from "../../../client/index.ts";
 import type { AppPlan } from "../plan.ts";
@@ -8,7 +8,7 @@ import type { Area } from "../users.ts";
 export interface Actor {
   readonly stage: RunStage;
   readonly app: AppPlan;
-  /** The same in every life of the app, such as "app1 watch". */
+  /** A name such as "app1 watch", which stays the same across restarts of the app. */
   readonly name: string;
   readonly client: Client;
   readonly random: Prng;
@@ -24,15 +24,15 @@ export async function repeat(actor: Actor, step: (actor: Actor) => Promise<unkno
 }
 
 /**
- * Mostly a long pause, which keeps a seed cheap; sometimes almost none, so that calls overlap. The recovery waits for
- * each loop, so its pauses are shorter.
+ * Sleeps between steps. Most pauses are long, which keeps a run cheap, but some are very short so that calls overlap.
+ * Pauses are shorter during recovery, which has to wait for every loop.
  */
 export function rest({ stage, random }: Actor): Promise<void> {
   const longMs = stage.phase === "faults" ? 900 : 500;
   return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : longMs }));
 }
 
-/** Starts a drawn number of calls at once. */
+/** Starts a random number of calls at once. */
 export function overlapping<T>(
   { random }: Actor,
   count: { readonly from: number; readonly to: number },
@@ -41,12 +41,12 @@ export function overlapping<T>(
   return Promise.all(Array.from({ length: random.integer(count) }, call));
 }
 
-/** No pause, or one of up to a few round trips, so that a call begins at any stage of those that it overlaps. */
+/** Sleeps for up to a few round trips, or not at all, so that concurrent calls start at varying offsets. */
 export async function stagger({ stage, random }: Actor): Promise<void> {
   if (random.chance(0.7)) await stage.run.sleep(random.integer({ from: 1, to: random.pick([4, 16]) }));
 }
 
-/** The area in which the app's user may always read and write. */
+/** Returns the key prefix that the app's user may always read and write. */
 export function homeArea({ app: { user } }: Actor): Area {
   return user === "bob" ? "bob/" : "ann/";
 }

@@ -1,5 +1,5 @@
-// The admin, who calls the RPCs that apps don't. Each tour is a fixed sequence of calls on state of its own, so it can
-// predict every answer. A tour ends at its first error.
+// The admin workload, which calls the RPCs that apps don't use. Each "tour" is a fixed sequence of calls on private
+// state, so every response is predictable. A tour stops at its first error.
 import { createHash } from "node:crypto";
 import { type Client, Lease, renewLease } from "../../../client/index.ts";
 import { KeyValue } from "../../../client/internal/index.ts";
@@ -59,7 +59,7 @@ async function tourUsers({ stage, client, name }: Tour): Promise<void> {
   await first.get(name);
   await requireRefusal(stage, "the revocation of another's lease", () => first.revokeLease(lease), "permission denied");
   await requireRefusal(stage, "a compaction by a reader", () => first.compact(1), "permission denied");
-  // A member checks a renewal against its own state. Without faults, it is the member that has just shown the key.
+  // A member authorizes a renewal from its local state. Without faults, the same member has just served the get.
   const renew = () => renewLease(first.connection, lease.id, { timeoutMs: first.connection.requestTimeoutMs });
   if (stage.plan.isCalm) await requireRefusal(stage, "the renewal of another's lease", renew, "permission denied");
   await requireRefusal(stage, "a put with the permission to read", () => first.put(name, ""), "permission denied");
@@ -125,7 +125,7 @@ async function tourLeases(tour: Tour): Promise<void> {
   stage.predict("the time of a revoked lease", (await client.leaseTime(id)).ttlSeconds, -1);
 }
 
-/** The members' own lock. A second contender gets it only after the first has begun to unlock. */
+/** Tests the Lock service. A second contender must not acquire the lock before the first starts to unlock. */
 async function tourLock({ stage, client, name }: Tour): Promise<void> {
   const lock = async () => {
     const { id: lease } = await client.grantLease(LONG_TTL_SECONDS);
@@ -142,7 +142,7 @@ async function tourLock({ stage, client, name }: Tour): Promise<void> {
   await Promise.all([release(), lock().then(() => stage.predict("whether a lock has two holders", isHeld, false))]);
 }
 
-/** The members' own election. A second candidate wins only after the first has begun to resign. */
+/** Tests the Election service. A second candidate must not win before the first starts to resign. */
 async function tourElection({ stage, client, name: text }: Tour): Promise<void> {
   const { connection } = client;
   const name = Buffer.from(text);
@@ -215,7 +215,7 @@ async function tourStore({ stage, client: { connection, maintenance } }: Tour): 
   stage.predict("the checksum of a backup", checksum, createHash("sha256").update(Buffer.concat(blobs)).digest("hex"));
 }
 
-/** Members that have compacted equally far have the same hash of a revision. */
+/** Checks that members with the same compaction revision report the same hash for a revision. */
 async function compareHashes(stage: RunStage, revision: number): Promise<void> {
   const hashes = new Map<number, number>();
   for (const member of stage.run.members) {

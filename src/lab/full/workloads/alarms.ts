@@ -40,7 +40,7 @@ async function activateAndProbe(stage: RunStage, client: Client, memberID: bigin
     ),
     stage.expectRefusal("a grant under an alarm", client.grantLease(LONG_TTL_SECONDS), refusal),
   ]);
-  // A full store still reads and deletes. A corrupt member does neither.
+  // NOSPACE still allows reads and deletes, whereas CORRUPT allows neither.
   const refusals = await Promise.all(
     [client.get(KEY), client.delete(KEY)].map((call) => stage.isRefused(call, refusal)),
   );
@@ -63,7 +63,7 @@ async function keepDisarming(stage: RunStage): Promise<void> {
   }
 }
 
-/** Looks into the members, which is cheaper than polling them with calls. */
+/** Inspects the members' state directly, which is cheaper than polling them with RPCs. */
 function isAlarmRaised({ run }: RunStage): boolean {
   return run.members.some((name) => (run.cluster.member(name).running?.alarms.list().length ?? 0) > 0);
 }

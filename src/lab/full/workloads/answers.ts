@@ -1,4 +1,4 @@
-// The conversion of the client's answers into evidence.
+// Records the client's responses as evidence for the checkers.
 import {
   type Cancellable,
   type Client,
@@ -20,7 +20,7 @@ export interface RangeReader {
 
 type Question = Omit<RangeReading, "kvs">;
 
-/** A get whose answer is recorded. */
+/** Performs a get and records its response. */
 export async function recordedGet(
   { stage, name, client }: RangeReader,
   query: RangeQuery,
@@ -33,7 +33,7 @@ export async function recordedGet(
   return result;
 }
 
-/** A linearizable `getKey` whose answer is recorded. */
+/** Performs a linearizable `getKey` and records its response. */
 export async function recordedGetKey(
   { stage, name, client }: RangeReader,
   query: RangeQuery,
@@ -50,7 +50,7 @@ export function noteRange(stage: RunStage, question: Question, { kvs, count, mor
   noteKeys(stage, { ...question, count, more }, kvs);
 }
 
-/** Undefined stands for a key that doesn't exist. */
+/** Records the keys that a query returned. An undefined item stands for a key that does not exist. */
 export function noteKeys({ evidence }: RunStage, question: Question, found: readonly (KeyValue | undefined)[]): void {
   const kvs = found
     .filter((kv) => kv !== undefined)
@@ -65,7 +65,7 @@ export function noteKeys({ evidence }: RunStage, question: Question, found: read
   evidence.readings.push({ ...question, kvs });
 }
 
-/** The messages of a stream that the client has no method for. Throws RpcError, as its methods do. */
+/** Iterates over a raw gRPC stream. Like the client's methods, it throws RpcError on failure. */
 export async function* messagesOf<Message>(
   stream: AsyncIterable<Message> & { cancel(): void; on(event: "error", listener: () => void): unknown },
 ): AsyncGenerator<Message> {

@@ -21,7 +21,10 @@ interface Activity {
   readonly step: (actor: Actor) => Promise<void>;
   /** The end of the run waits for activities that write. */
   readonly writes: boolean;
-  /** The name under which it expects service. A lock is served when any of its contenders gets it. */
+  /**
+   * The name under which the recovery check tracks the activity, or undefined if it is not tracked. All contenders of a
+   * lock share one name, so it suffices that any of them acquires the lock.
+   */
   readonly servedAs: (name: string, plan: RunPlan) => string | undefined;
 }
 

@@ -1,6 +1,7 @@
-// The batch workload: it puts some keys of its own at once, reads them, and deletes them, while it watches them.
+// The batch workload: puts several private keys concurrently, reads them and deletes them, while watching them.
 //
-// A large batch exceeds an HTTP/2 window in both directions, and its deletion reaches the watcher in fragments.
+// A large batch exceeds the HTTP/2 flow-control window in both directions, and its deletion reaches the watcher as a
+// fragmented response.
 import { SMALL_REQUEST_BYTES_MAX } from "../plan.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 import { largeValue, reducedValue } from "../values.ts";
@@ -9,9 +10,9 @@ import { noteKeys, recordedGet } from "./answers.ts";
 import { follow } from "./watches.ts";
 
 const LARGE = { keys: 6, bytes: { from: 170_000, to: 220_000 } };
-/** Up to two frames. */
+/** Each value spans at most two HTTP/2 frames. */
 const SMALL = { keys: 3, bytes: { from: 0, to: 20_000 } };
-/** The watcher's time to deliver the deletion. */
+/** How long the watcher stays open to receive the deletion. */
 const LINGER_MS = 3000;
 
 export async function batchOnce(actor: Actor): Promise<void> {
@@ -35,7 +36,7 @@ export async function batchOnce(actor: Actor): Promise<void> {
   if (isLarge) await putTooMuch(actor, `${prefix}refused`);
 }
 
-/** A member refuses a message far beyond its limit while the client is still sending it. */
+/** Sends an oversized put. If it far exceeds the limit, the member rejects it while the client is still sending. */
 function putTooMuch({ stage, client, random }: Actor, key: string): Promise<void> {
   const isFarBeyond = random.chance(0.3);
   const put = client.put(key, new Uint8Array(SMALL_REQUEST_BYTES_MAX * (isFarBeyond ? 3 : 1)));

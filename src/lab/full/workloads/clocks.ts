@@ -1,14 +1,14 @@
-// The wall clocks of members: they differ from the start, and jump while their member runs or is down.
+// Injects wall clock faults. Member clocks are skewed from the start, and jump while the member is running or down.
 //
-// A member measures its downtime by its wall clock. So a jump while it is down moves the deadlines of keys, as the
-// manual says, and so does one just before, which it hasn't yet written down. No other jump may have any effect.
+// A member measures its downtime with its wall clock. As documented, a jump during downtime therefore shifts key
+// deadlines, as does a jump that the member had not yet persisted when it went down. No other jump may have any effect.
 import type { Prng } from "../../../base/index.ts";
 import { drawDuration } from "../../engine/index.ts";
 import type { RunStage } from "../stage.ts";
 
-/** From less than a TTL to far more. Several of them don't add up to a long TTL. */
+/** Jumps range from less than a short TTL to far more. Even several jumps add up to less than LONG_TTL_SECONDS. */
 const JUMP_MS = { from: 200, to: 100_000 };
-/** A member that keeps running has noted a jump on its disk after this time. */
+/** A running member persists a clock jump within this time. */
 const NOTED_MS = 600;
 
 /** Starts the jumps, which happen during the faults. */

@@ -1,11 +1,11 @@
-// Drawn conditions of transactions, each with a second statement of its meaning.
+// Generates random transaction conditions, each with an independent predicate that gives the expected result.
 import { type Comparison, compare, type KeyValue } from "../../../client/index.ts";
 import { type Area, keysOfArea } from "../users.ts";
 import type { Actor } from "./actor.ts";
 
 export interface DrawnComparison {
   readonly comparison: Comparison;
-  /** Whether it is true of the area's keys. */
+  /** Evaluates the comparison against the keys under the area's prefix. */
   readonly holds: (kvs: readonly KeyValue[]) => boolean;
 }
 

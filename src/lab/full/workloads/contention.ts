@@ -1,5 +1,5 @@
-// Contention for a register (registers.ts). Clients of different members change it at the same time. As soon as a
-// change has ended, they read it, so a member that answers from its own state is stale even without faults.
+// A workload in which clients of different members change a one-bit register (registers.ts) concurrently. They read it
+// immediately after each change, so a member that responds from local state returns stale data even without faults.
 import { IndeterminateError, RpcError } from "../../../client/index.ts";
 import type { RegisterName } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
@@ -13,7 +13,7 @@ interface Attempt {
   readonly register: RegisterName;
   readonly name: string;
   readonly access: RegisterAccess;
-  /** The bit after a change. */
+  /** The value that the call writes, or undefined for a read. */
   readonly leaves?: boolean;
 }
 
@@ -38,7 +38,7 @@ export async function contendFor(stage: RunStage, register: RegisterName): Promi
     await record(random.pick(callers), { register, leaves, ...change });
     await Promise.all(random.shuffle(callers).slice(0, 2).map(read));
   };
-  // A round doesn't wait for the last one, whose calls may be stuck at a member without a majority.
+  // A round doesn't wait for the previous round, whose calls may be stuck at a member without a majority.
   const rounds: Promise<void>[] = [];
   for (let leaves = true; stage.phase === "faults"; leaves = !leaves) {
     rounds.push(changeAndRead(leaves));
@@ -52,7 +52,10 @@ export async function contendFor(stage: RunStage, register: RegisterName): Promi
   }
 }
 
-/** A change that is refused isn't recorded. If it was applied, the reads after it are illegal. */
+/**
+ * Makes a call and records it. A rejected change is not recorded, so if it was applied anyway, later reads fail the
+ * check.
+ */
 async function record(caller: RegisterCaller, { register, name, access, leaves }: Attempt): Promise<void> {
   const { stage } = caller;
   const { run, evidence, counts, plan } = stage;

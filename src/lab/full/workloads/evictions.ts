@@ -1,5 +1,5 @@
-// Evictions from the queue of a lock or an election, as an operator makes them: a contender's key is deleted or
-// overwritten, or its lease is revoked. Each eviction has a queue of its own.
+// Evicts contenders from a lock or election queue as an operator would, by deleting or overwriting a contender's key,
+// or by revoking its lease. Each eviction uses a new queue.
 import { compare, type KeyValue, type Leadership, Lock, op } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
 import { type Actor, rest } from "./actor.ts";
@@ -31,7 +31,7 @@ export async function evictOnce(actor: Actor): Promise<void> {
   await stage.unlessFailed(successor[Symbol.asyncDispose]());
 }
 
-/** Resolves with the evicted key, if that is the holder's or was certainly still behind it. */
+/** Evicts a random contender and returns its key. Returns undefined if the queue is empty or the holder has changed. */
 async function evictAny({ stage, client, random }: Actor, name: string, holder: Holder): Promise<KeyValue | undefined> {
   const { kvs } = await client.get(`${name}/`, { prefix: true });
   if (kvs.length === 0) return undefined;
@@ -64,7 +64,7 @@ async function requireLoss({ stage, client }: Actor, holder: Holder): Promise<vo
       undefined,
     );
   }
-  // A holder whose read or watch is refused no longer follows its key.
+  // A holder stops monitoring its key if its read or watch is rejected, so it may not notice the eviction.
   const { isCalm, hasAuth, shortage } = stage.plan;
   if (!isCalm && (hasAuth || shortage === "CORRUPT")) return;
   while (!holder.lost.aborted) await stage.run.sleep(POLL_MS);

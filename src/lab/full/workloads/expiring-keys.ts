@@ -1,23 +1,23 @@
-// Keys that expire. Every method that can set, keep or remove a TTL writes the same few keys, with drawn TTLs. So what
-// one call leaves in a client or in a key's lease meets calls with other options.
+// The key TTL workload. Every method that can set, keep or remove a TTL writes to the same few keys, with random TTLs.
+// Any state that a call leaves in the client or in the key's lease is thus exposed to calls with different options.
 //
-// The values are numbers, so that increments can take part. Write n stores n millions, or adds n or -n.
+// The values are numbers, so that increments work on them. Write n stores n million, or adds n or -n.
 import { IndeterminateError, RpcError } from "../../../client/index.ts";
 import type { ExpiringAnswer, ExpiringWrite } from "../evidence.ts";
 import { DELETION_SUFFIX, LEASED_PREFIX } from "../users.ts";
 import { type Actor, overlapping, stagger } from "./actor.ts";
 import { recordedGetKey } from "./answers.ts";
 
-/** None is above DRAWN_TTL_SECONDS_MAX, for which the end of a run waits. */
+/** None may exceed DRAWN_TTL_SECONDS_MAX, which limits how long the final phase waits for keys to expire. */
 const TTL_SECONDS = [0.4, 1, 1, 1.2, 2, 2, 3];
 const READ_EVERY_MS = 300;
-/** After the faults, an app reads a key until it has expired, or for this long. */
+/** The maximum time for which an app polls a key while waiting for it to expire. */
 const READING_MS_MAX = 4000;
 
 interface Arguments {
   readonly key: string;
   readonly ttlSeconds: number | undefined;
-  /** No other write has it. */
+  /** A number that is unique to this write. */
   readonly number: number;
 }
 
@@ -29,14 +29,14 @@ interface Call extends Pick<ExpiringWrite, "value" | "delta" | "keepsDeadline"> 
 const METHODS = { put, update, increment, transaction };
 const DRAWN = ["put", "put", "update", "update", "increment", "increment", "increment", "transaction"] as const;
 
-/** Members round it up to whole seconds. */
+/** Returns a random TTL in seconds. Members round it up to a whole number. */
 export function drawKeyTtl({ random }: Actor): number {
   return random.pick(TTL_SECONDS);
 }
 
 export async function writeExpiringOnce(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
-  // One name is a prefix of the next. The last key is rarely written, so it lives to see its deadline.
+  // One key is a prefix of the next. The last key is rarely written, so it survives until its deadline.
   const own = `${LEASED_PREFIX}ttl/${app.name}`;
   const keys = [`${LEASED_PREFIX}ttl/shared`, own, `${own}+`, `${own}/${Math.floor(stage.run.nowMs / 700)}`];
   if (stage.phase !== "faults") return;
@@ -70,7 +70,7 @@ function put({ stage, client, random }: Actor, { key, ttlSeconds, number }: Argu
   const value = millions(number);
   const send = async () => {
     const { prevKv } = await client.put(key, value, { ttlSeconds, prevKv: random.chance(0.4) });
-    // The key has left that lease, so this deletes nothing.
+    // The put detached the key from its previous lease, so revoking that lease must not delete the key.
     if (prevKv?.lease) await stage.unlessFailed(client.revokeLease(prevKv.lease), "lease not found");
     return {};
   };
@@ -102,7 +102,7 @@ function transaction({ client, random }: Actor, { key, ttlSeconds, number }: Arg
   const send = () =>
     client.transaction(async (tx) => {
       if (random.chance(0.5)) await tx.get(key);
-      // Only the last write of a key counts, also for its TTL.
+      // Only the transaction's last write to a key takes effect, including its TTL.
       if (random.chance(0.3)) tx.put(key, "overwritten", { ttlSeconds: random.pick(TTL_SECONDS) });
       tx.put(key, value, { ttlSeconds });
       return {};
@@ -117,7 +117,7 @@ function remove({ client }: Actor, key: string): Promise<void> {
   });
 }
 
-/** Only where reads can show that a key is overdue. A crash may end it at any time. */
+/** Polls a key until it expires, but only in runs where late expiry is a violation. An app crash may interrupt this. */
 async function readUntilGone(actor: Actor, key: string): Promise<void> {
   const { stage } = actor;
   const { run, evidence, plan } = stage;

@@ -1,5 +1,5 @@
-// The faults of a run: the engine's, drawn for any app or member; some that hit the leader or a lock's holder; and
-// some that hit a request while it is pending.
+// Injects the faults of a run: random faults in any app or member, faults aimed at the leader or a lock holder, and
+// faults aimed at pending requests.
 
 import { type Prng, unreachable } from "../../../base/index.ts";
 import { FAULT_KINDS, type RunFaultKind } from "../../engine/index.ts";
@@ -12,12 +12,12 @@ import { transferLeadership } from "./operator.ts";
 import { watchAt } from "./stranded.ts";
 import { sendVolleys } from "./volleys.ts";
 
-/** A period whose faults all end with it. */
+/** A period of fault injection. All its faults end by `endsAt`. */
 interface Round {
   readonly stage: RunStage;
   readonly random: Prng;
   readonly endsAt: number;
-  /** The members between a clean stop and their start. */
+  /** The members that were stopped gracefully and have not been restarted yet. */
   readonly stopped: Set<string>;
 }
 
@@ -33,11 +33,11 @@ const CONNECTION_FAULTS = [
   "later",
   "stalled",
 ] as const;
-/** About the time from sending a write until its answer. */
+/** The approximate latency of a write. */
 const PENDING_MS = 8;
-/** A fault that finds no request in this time begins anyway. */
+/** A targeted fault waits this long for a request, and is then injected anyway. */
 const AIM_MS_MAX = 500;
-/** The time that a member notes for its next start may lag by this much. */
+/** The cluster time that a member persists for its next start may lag by this much. */
 const RESTART_LAG_MS = 500;
 
 /** Resolves when all faults have ended. */
@@ -76,7 +76,7 @@ function lastHolder({ evidence }: RunStage): string | undefined {
   return evidence.fences.findLast(({ series }) => series === LOCK_NAME || series === ELECTION_NAME)?.app;
 }
 
-/** Hits the member that serves a request, or its leader, at any stage of that request. */
+/** Injects a fault into the member that is serving a request, or into the leader, at a random stage of the request. */
 async function hitPendingRequest(round: Round): Promise<void> {
   const { stage, random } = round;
   const { run } = stage;
@@ -100,8 +100,8 @@ async function nextRequest({ run, traffic }: RunStage): Promise<LeavingRequest |
 }
 
 /**
- * Takes the majority from a member in the middle of a volley of requests, while more arrive. They end with a new term,
- * a snapshot, the member's stop, or, in a long round, its timeout.
+ * Cuts a member off from its quorum during a burst of requests, while more requests arrive. The requests are then ended
+ * by a new term, a snapshot, a shutdown or, in a long round, the member's timeout.
  */
 async function strandRequests(round: Round): Promise<void> {
   const { stage, random } = round;
@@ -160,7 +160,7 @@ async function restartCleanly(round: Round, name: string): Promise<void> {
   stage.counts["clean restarts"]++;
 }
 
-/** Hits the connections of single requests. The cluster stays healthy, so a round can afford many of these faults. */
+/** Injects faults into the connections of individual requests. The cluster stays healthy, so these can be frequent. */
 async function disturbConnections(round: Round): Promise<void> {
   const { stage, random } = round;
   const links = new Set<ClientLink>();

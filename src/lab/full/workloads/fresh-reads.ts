@@ -1,7 +1,7 @@
-// Reads that race the replication of a write. As soon as one member has acknowledged it, the others get every kind of
-// linearizable read.
+// Reads that race the replication of a write. As soon as one member acknowledges the write, every kind of linearizable
+// read is sent to the other members.
 //
-// A follower learns of a commit about a round trip after the leader. So a read that skips its ReadIndex is stale here
+// A follower learns of a commit about one round trip after the leader, so a read that skips ReadIndex is stale here
 // even without faults.
 import { type Client, compare, op } from "../../../client/index.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
@@ -12,7 +12,7 @@ interface Written {
   readonly lease: bigint;
 }
 
-/** Resolves with whether the reader's member shows the write. */
+/** Returns whether the write is visible through the reader's member. */
 type FreshRead = (reader: Client, written: Written) => Promise<boolean>;
 
 const READS: Readonly<Record<string, FreshRead>> = {

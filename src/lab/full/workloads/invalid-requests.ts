@@ -1,4 +1,5 @@
-// Requests that every member must refuse. Most would put a mark, so the history shows if a part of one was applied.
+// Requests that every member must reject. Most include a put of a unique value (`mark`), so the history reveals a
+// partially applied request.
 import { type Client, type Operation, op } from "../../../client/index.ts";
 import type { EndingName } from "../endings.ts";
 

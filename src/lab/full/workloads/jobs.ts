@@ -1,4 +1,4 @@
-// The workload of `once`: callers race for the job of the current period, and some are shut down at a drawn moment.
+// The workload for `once`: callers race to run the job of the current period, and some are shut down at a random time.
 import type { JobCall } from "../evidence.ts";
 import { SHARED_PREFIX } from "../users.ts";
 import { type Actor, overlapping, stagger } from "./actor.ts";
@@ -9,7 +9,7 @@ const PERIOD_MS = 700;
 const KEEP_SECONDS = [1000, Number.POSITIVE_INFINITY];
 /** About the duration of a call. */
 const SHUTDOWN_MS_MAX = 60;
-/** Refusals that a valid write may meet, and that `once` doesn't retry. */
+/** The errors that a valid write can get, and that `once` does not retry. */
 const FINAL_CODES = ["resource-exhausted", "data-loss", "unauthenticated"];
 
 export async function jobOnce(actor: Actor): Promise<void> {
@@ -44,12 +44,13 @@ async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promis
     ifInterrupted: mode,
     keepSeconds: random.pick(KEEP_SECONDS),
     ttlSeconds: DRAWN_TTL_SECONDS_MAX,
-    signal: closing !== undefined && mode === "skip" ? undefined : signal, // a claim without one is a single write
+    // Without a signal, a claim is a single write.
+    signal: closing !== undefined && mode === "skip" ? undefined : signal,
   };
   try {
     call.owesRecord = (await client.once(key, job, options)).ran;
   } catch (error) {
-    // A cancelled call may give up the record only after its request timeout, or after a refusal.
+    // A cancelled call must still record the finished job, unless the request timed out or was rejected.
     const wasRefused = stage.evidence.failures.some(({ at, code }) => at >= finishedAt && FINAL_CODES.includes(code));
     if (error === signal.reason) call.owesRecord = run.nowMs - finishedAt < app.requestTimeoutMs && !wasRefused;
     else if (closing === undefined) stage.noteError(error);

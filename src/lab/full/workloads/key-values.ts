@@ -1,4 +1,4 @@
-// The key-value workload: one call after another, drawn from all methods of the client, and recorded with its outcome.
+// The key-value workload: calls randomly chosen client methods one after another, and records each outcome.
 import { type Client, compare, IndeterminateError, op, RpcError, type Transaction } from "../../../client/index.ts";
 import type { TransactionOutput, TransactionStep } from "../../checker/index.ts";
 import type { RecordedCall } from "../evidence.ts";
@@ -22,7 +22,7 @@ interface Request {
   readonly signal: AbortSignal | undefined;
   /** Records the call's effect. A write does so before it is sent, because it may never return. */
   readonly does: (...steps: readonly TransactionStep[]) => void;
-  /** The errors that the request itself explains. A method may add some. */
+  /** The errors that are expected for this request even without faults. A method may add to the list. */
   readonly expected: ExpectedError[];
 }
 
@@ -33,7 +33,10 @@ interface Answer {
 
 interface Method {
   readonly type: "read" | "write";
-  /** Its answer doesn't follow the current permissions of an area, so it is sent only where those never change. */
+  /**
+   * Restricts the method to the user's own key prefix, where permissions never change. Set it if the response does not
+   * necessarily reflect the current permissions.
+   */
   readonly staysHome?: boolean;
   readonly send: (request: Request) => Promise<Answer>;
 }
@@ -53,12 +56,12 @@ const METHODS: Readonly<Record<string, Method>> = {
   update: { type: "write", send: update },
   transaction: { type: "write", send: transaction },
 };
-/** Gets find stale answers, so they are drawn more often. */
+/** Gets are chosen three times as often as other methods, because they detect stale responses. */
 const DRAWN = Object.entries(METHODS).flatMap((entry) => (entry[0] === "get" ? [entry, entry, entry] : [entry]));
 
-/** Makes one call of a drawn method. */
+/** Makes one call of a random method. */
 export function callOnce(actor: Actor): Promise<void> {
-  // The recovery waits for a write of each app.
+  // The recovery phase waits until each app has completed a write.
   if (actor.stage.phase !== "faults" && actor.random.chance(0.5)) return putOnce(actor);
   return makeCall(actor, ...actor.random.pick(DRAWN));
 }
@@ -121,7 +124,7 @@ async function makeCall(actor: Actor, name: string, { type, staysHome = false, s
   count(actor, call);
 }
 
-/** An app that cancels calls does so with some of them within a round trip or two. */
+/** Returns a timeout signal if the app cancels its calls. Some signals fire within a round trip or two. */
 function drawSignal({ stage, app, random }: Actor): AbortSignal | undefined {
   if (app.cancelAfterMs === undefined) return undefined;
   const isEarly = stage.phase === "faults" && random.chance(0.4);
@@ -182,7 +185,7 @@ async function getWithOptions({ actor, area, key, signal }: Request): Promise<An
   return { revision: undefined };
 }
 
-/** Reads the keys one by one. They must be those of one revision. */
+/** Reads the keys one by one in a transaction. All values must come from the same revision. */
 async function readInTransaction({ actor, client, area, signal }: Request): Promise<Answer> {
   const { evidence } = actor.stage;
   const notBefore = evidence.known;
@@ -213,7 +216,10 @@ async function put({ actor, client, key, mark, signal, does }: Request): Promise
   return { revision: header.revision, output: [prevKv?.text ?? null] };
 }
 
-/** The key must last for its TTL, also if the outcome is unknown. Late in a run, its expiry would delay the end. */
+/**
+ * Puts a key that must survive for its TTL, even if the outcome is unknown. Late in a run this makes a plain put
+ * instead, because waiting for the expiry would prolong the run.
+ */
 async function putWithTtl(request: Request): Promise<Answer> {
   const { actor, client, mark, signal, does, expected } = request;
   const { run, plan, evidence } = actor.stage;
@@ -254,7 +260,7 @@ async function compareAndPut({ actor, client, area, key, mark, signal, does }: R
   return { revision: header.revision };
 }
 
-/** Expects the value that the witness saw last. If the comparison fails, the call is a read. */
+/** Compares with the key's latest value in the recorded history. If the comparison fails, the call counts as a read. */
 async function compareAndSwap({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
   const last = actor.stage.evidence.log.findLast((event) => event.key === key);
   const from = last?.type === "put" ? last.value : null;

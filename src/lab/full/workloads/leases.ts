@@ -1,4 +1,4 @@
-// The workloads with leases: a kept lease, the lock, the election, and its observer.
+// The lease-based workloads: lease keep-alive, locks, elections, and election observers.
 import {
   type Client,
   type Leadership,
@@ -23,13 +23,19 @@ const LEADER = {
 const NAMES = [LOCK_NAME, ELECTION_NAME];
 const ONCE_OR_TWICE = { from: 1, to: 2 };
 
-/** Errors which say that the cluster has ended a lease. The client's own estimate may be early, because clocks jump. */
+/**
+ * Errors that show that a lease has expired in the cluster. The client's own estimate may be early, because clocks
+ * jump.
+ */
 const ENDED_BY_CLUSTER = /lease not found|lease ended while waiting|key was deleted/;
 const DRAWN_TTL_SECONDS_MIN = 2;
 
 export const DRAWN_TTL_SECONDS_MAX = 3;
 
-/** Puts keys that no contender may wait for. Some look like a contender's, or sort among them. */
+/**
+ * Puts unrelated keys under the lock and election prefixes. Contenders must ignore them, although some resemble
+ * contender keys or sort between them.
+ */
 export async function putDataUnderNames({ run, plan }: RunStage, client: Client): Promise<void> {
   if (plan.dataUnderNames === 0) return;
   const random = run.random("data under names");
@@ -49,7 +55,7 @@ export async function leaseOnce(actor: Actor): Promise<void> {
   const lease = await stage.unlessFailed(client.lease(ttlSeconds));
   if (lease === undefined) return;
   stage.predict("the TTL of a new lease", lease.ttlSeconds, ttlSeconds);
-  // Under the name of a lock, a key with another id than that of its lease is data.
+  // A key under a lock's prefix is not a contender unless its suffix is the ID of its lease.
   const key = `${random.pick([`${LEASED_PREFIX}key`, ...NAMES])}/${lease.id - 1n}`;
   const put = client.put(key, "alive", { lease: lease.id });
   if (await put.catch((error) => noteLoss(actor, error, beganAt))) {
@@ -62,8 +68,8 @@ export async function leaseOnce(actor: Actor): Promise<void> {
 }
 
 /**
- * Contends for the lock: mostly once; sometimes through `elect`, twice on one client, or while it holds a lock under
- * the same name.
+ * Contends for the lock, usually with a single call. Sometimes it uses `elect`, contends twice from one client, or
+ * contends while holding a nested lock under the same prefix.
  */
 export async function lockOnce(actor: Actor): Promise<void> {
   const { stage, app, client, random } = actor;
@@ -111,7 +117,7 @@ async function contend(actor: Actor): Promise<void> {
   if (!lock) return;
   stage.counts["locks acquired"]++;
   await hold(actor, { series: LOCK_NAME, held: lock, work: () => writeFenced(actor, lock) });
-  await writeFenced(actor, lock); // also after a loss, as a careless program would
+  await writeFenced(actor, lock); // even if the lock was lost, as a careless application would
   await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(lock.release()));
 }
 
@@ -163,7 +169,8 @@ interface Tenure {
 }
 
 /**
- * Works as the holder of a lock or a leadership, and reports its fence each time that it finds itself still the holder.
+ * Works while holding a lock or leadership. Records the fencing token in every round in which it still appears to be
+ * held.
  */
 function hold(actor: Actor, { series, held: { key, revision, lost }, work }: Tenure): Promise<void> {
   const { stage, app, random } = actor;
@@ -178,12 +185,12 @@ function hold(actor: Actor, { series, held: { key, revision, lost }, work }: Ten
 interface Reliance {
   readonly key: string;
   readonly lost: AbortSignal;
-  /** The maximum. */
+  /** The maximum number of rounds. */
   readonly rounds: number;
   readonly onRound?: () => Promise<void>;
 }
 
-/** Relies on a leased key for some rounds, as long as `lost` allows. */
+/** Uses a leased key for several rounds or until `lost` is aborted, and records until when the key must exist. */
 async function rely(actor: Actor, { key, lost, rounds, onRound }: Reliance): Promise<void> {
   const { stage, random } = actor;
   const leased = { key, lastsUntil: 0 };
@@ -213,7 +220,10 @@ async function writeFenced({ stage, client }: Actor, { key, revision, held }: Lo
   if (result !== undefined) stage.counts[result.succeeded ? "writes under a lock" : "writes stopped by a fence"]++;
 }
 
-/** Records the error of a call whose lease was requested at `beganAt`. No fault ends a lease within its first TTL. */
+/**
+ * Records the error of a call whose lease was requested at `beganAt`. A lease must survive its first TTL despite
+ * faults.
+ */
 function noteLoss(actor: Actor, error: unknown, beganAt: number): undefined {
   const { stage, name } = actor;
   stage.noteError(error, ...lossCodes(actor));

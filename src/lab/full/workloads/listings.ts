@@ -1,11 +1,10 @@
-// Lists of a prefix that changes between their pages. A list must show the keys as they were before its first key
-// arrived.
+// Lists a prefix while changing it between pages. The listing must be a snapshot from before its first key arrived.
 import { type KeyValue, op, RpcError } from "../../../client/index.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 
-/** A page must continue at the very next key, which may extend the last one by any byte. */
+/** Key suffixes that test page boundaries: the next page may start with the previous key plus any byte. */
 const ENDINGS = ["", "\0", "\0\0", "/", "0", "~"];
 
 export async function listOnce(actor: Actor): Promise<void> {

@@ -1,10 +1,11 @@
-// A live map of keys that others put and delete. Each of its states must be that of its revision.
+// Follows a live map while other clients put and delete its keys. Each state must match the store at the map's
+// revision.
 import { LEASED_PREFIX } from "../users.ts";
 import { type Actor, homeArea } from "./actor.ts";
 
 const POLL_MS = 50;
 
-/** Returns only when the map has caught up, so one that stalls keeps its app's watches from being served. */
+/** Returns only after the map has caught up, so a stalled map fails the recovery check of the app's watch activity. */
 export async function followLiveMap(actor: Actor): Promise<void> {
   const { stage, name: reader, client, random } = actor;
   const { run, evidence } = stage;

@@ -68,7 +68,10 @@ async function perform(actor: Actor, { kind, key, bit }: Call, signal: AbortSign
   return seen;
 }
 
-/** Two increments have no order. Neither has a failed call, which may be applied late. */
+/**
+ * Checks that two calls took effect in call order. No order is guaranteed between two increments, or for a failed call,
+ * which may be applied late.
+ */
 function checkOrder({ stage }: Actor, { earlier, later }: Record<"earlier" | "later", SettledCall>): void {
   if (earlier.seen === undefined || (earlier.kind === "increment" && later.kind === "increment")) return;
   const sawLater = (earlier.seen & later.bit) !== 0;

@@ -1,5 +1,5 @@
-// The operator, who works as root while the faults last: it compacts, lends a role, replaces the token key, and moves
-// the leadership.
+// The operator workload, which runs as root during the fault phase. It compacts, grants a role temporarily, rotates the
+// token key, and transfers leadership.
 import type { Prng } from "../../../base/index.ts";
 import { type Client, IndeterminateError, Maintenance, op, RpcError } from "../../../client/index.ts";
 import type { RunStage } from "../stage.ts";
@@ -27,7 +27,7 @@ export async function operate(stage: RunStage): Promise<void> {
   }
 }
 
-/** Keeps the revisions that the witness still needs. */
+/** Compacts only up to the last recorded revision, so that the watcher that records the history misses nothing. */
 async function compact({ stage, client, random }: Operator): Promise<void> {
   const { evidence } = stage;
   const { revision } = evidence;
@@ -45,7 +45,8 @@ async function compact({ stage, client, random }: Operator): Promise<void> {
 }
 
 /**
- * A loan ends only if both calls have a known outcome: a grant of unknown outcome may be applied after the revocation.
+ * Grants a role and later revokes it. The recorded period ends only if both calls have a known outcome, because an
+ * indeterminate grant may be applied after the revocation.
  */
 async function lendRole({ stage, client, random }: Operator): Promise<void> {
   const { run, evidence } = stage;
@@ -61,7 +62,7 @@ async function lendRole({ stage, client, random }: Operator): Promise<void> {
     throw error;
   }
   await run.sleep(random.integer({ from: 100, to: 1500 }));
-  // An earlier one may be applied late.
+  // An earlier revocation may have been applied late, so the role may already be gone.
   await stage.unlessFailed(client.auth.revokeRole(LOAN.user, LOAN.role).then(end), "failed-precondition");
 }
 
@@ -70,7 +71,7 @@ async function replaceTokenKey({ stage, client }: Operator): Promise<void> {
   stage.counts["token keys replaced"]++;
 }
 
-/** Moves the leadership by a call at the leader itself. */
+/** Transfers leadership by sending MoveLeader directly to the leader. */
 export async function transferLeadership(stage: RunStage, random: Prng): Promise<void> {
   const { leader } = stage.run;
   if (leader === undefined) return;
@@ -83,7 +84,7 @@ async function moveLeader({ stage, client, random }: Operator): Promise<void> {
   const target = random.pick(run.members);
   if (target === run.leader) return;
   const targetID = run.cluster.member(target).id;
-  // With this header, which the cluster page sends, a follower forwards the call.
+  // With this header, which the web UI sends, a follower forwards the call.
   const forwarding = { kind: "write", metadata: { "keelson-forward": "true" } } as const;
   const call = random.chance(0.3)
     ? client.connection.unary(Maintenance.method.moveLeader, { targetID }, forwarding)

@@ -1,4 +1,4 @@
-// Calls that overlap on one object: several programs on one client, and several reads and writes on one transaction.
+// Concurrent use of one object: several operations on one client, and several reads and writes in one transaction.
 //
 // All apps share a counter, and accounts whose balances add up to zero.
 import type { Transaction } from "../../../client/index.ts";
@@ -6,7 +6,7 @@ import { ACCOUNT_PREFIX, COUNTER_KEY } from "../users.ts";
 import { type Actor, overlapping, stagger } from "./actor.ts";
 
 const ACCOUNTS = ["a", "b", "c"].map((name) => ACCOUNT_PREFIX + name);
-/** The programs of one burst use the same keys, so that they meet. */
+/** The operations of a burst use the same keys, so that they conflict. */
 const BURSTS = [
   [transfer, transfer, audit, audit, auditLiveMap],
   [increment, increment, incrementByUpdate, incrementByCommand],
@@ -36,7 +36,7 @@ function transfer(actor: Actor): Promise<void> {
   });
 }
 
-/** Sometimes the function returns its reads without awaiting them. */
+/** Reads all balances in a transaction. Sometimes the callback returns its reads without awaiting them. */
 async function audit(actor: Actor): Promise<void> {
   const balances = await actor.client.transaction(async (tx): Promise<readonly (number | Promise<number>)[]> => {
     if (actor.random.chance(0.8)) return Promise.all(ACCOUNTS.map((key) => readNumber(actor, tx, key)));
@@ -67,7 +67,9 @@ async function incrementByCommand({ client }: Actor): Promise<void> {
   await client.increment(COUNTER_KEY);
 }
 
-/** Reads the key up to three times at once, and relies on any of the answers. The write overlaps two further reads. */
+/**
+ * Reads the key up to three times concurrently, and adds to any one of the results. The write overlaps two more reads.
+ */
 async function add(actor: Actor, tx: Transaction, key: string, amount: number): Promise<void> {
   const values = await overlapping(actor, { from: 1, to: 3 }, () => readNumber(actor, tx, key));
   const written = String(actor.random.pick(values) + amount);

@@ -1,4 +1,4 @@
-// Contention for the members' own Lock and Election services. Contenders wait, give up, lose their lease, and retry.
+// The workload for the server-side Lock and Election services. Contenders wait, cancel, lose their lease, and retry.
 import { IndeterminateError, type KeptLease } from "../../../client/index.ts";
 import { KeyValue } from "../../../client/internal/index.ts";
 import { Election, type LeaderKey, type LeaderResponse, Lock } from "../../../protocol/etcd/proto/index.ts";
@@ -59,7 +59,7 @@ async function takeTurn(actor: Actor, candidacy: Candidacy): Promise<void> {
     leader = await acquire(actor, candidacy);
   } catch (error) {
     if (!(error instanceof IndeterminateError)) throw error;
-    // The first call may still create or delete the key, so nothing is predicted beyond the second answer.
+    // The first call may still create or delete the key, so nothing is checked after the retry.
     await acquire(actor, candidacy);
     return;
   }
@@ -73,9 +73,7 @@ async function takeTurn(actor: Actor, candidacy: Candidacy): Promise<void> {
   }
 }
 
-/**
- * Calls Lock or Campaign. The caller's key must have led the queue at some revision between the call and its answer.
- */
+/** Calls Lock or Campaign. The caller's key must be first in the queue at some revision between call and response. */
 async function acquire(actor: Actor, { lease, key, signal }: Candidacy): Promise<LeaderKey | undefined> {
   const { stage, name: reader, client, random } = actor;
   const notBefore = stage.evidence.known;
@@ -115,7 +113,10 @@ async function proclaimAndResign(actor: Actor, leader: LeaderKey): Promise<void>
     await stage.expectRefusal("a former leader's proclamation", proclaim(), "candidate doesn't lead");
 }
 
-/** A cancelled call may have got its turn just before. It must not stay behind another contender. */
+/**
+ * Checks that a cancelled call no longer waits in the queue. It may be the holder, if it won just before the
+ * cancellation.
+ */
 async function requireNotWaiting({ stage, client }: Actor, { key }: Candidacy): Promise<void> {
   await stage.run.sleep(CLEANUP_MS);
   const { kvs } = await client.get(HEAD.key, { prefix: true, sortBy: "create" });

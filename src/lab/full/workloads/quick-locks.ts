@@ -1,15 +1,18 @@
-// The workloads of a lock's short cuts: the put that grants the lease, the late watch, and the hand-over without a
-// read.
+// Workloads for the lock's fast paths: granting the lease with the put, deferring the watch, and handing the lock over
+// without a read.
 import { type Lock, op } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";
 
 /** Members round the TTL up. */
 const OPTIONS = { ttlSeconds: 2.5 };
-/** A request is held back until the next lock has begun, which waits for its arrival. */
+/**
+ * A request is delayed by `held`, until the next lock has been taken. That lock is kept for `arrival`, so the request
+ * arrives meanwhile.
+ */
 const DELAY_MS = { held: 200, arrival: 400 };
 
-/** Two locks in a row, under names of its own. It rejects at the first failure of a call. */
+/** Acquires two private locks in succession. Rejects as soon as any call fails. */
 export async function lockInBurst(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
   const prefix = ownPrefix(actor);
@@ -37,13 +40,13 @@ async function judgeSuccessor(
     .txn({ when: [previous.held], otherwise: [op.get(prefix, { prefix: true })] })
     .commit();
   stage.predict("whether a released lock is held", succeeded, false);
-  // Only the client's own clocks may end the lock: no program deletes its key.
+  // The lock may be lost only through the client's local expiry estimate, because nothing deletes its key.
   if (lock.lost.aborted && !/deleted|not found/.test(lock.lost.reason.message)) return;
   const keys = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));
   stage.predict("the keys of a burst of locks", keys.map(({ keyText }) => keyText).join(), lock.key);
 }
 
-/** Takes a key out of a queue of three, behind the back of its owner. Only for runs without faults. */
+/** Removes the key of one of three contenders without telling its owner. Use this only in runs without faults. */
 export async function disturbQueue(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
   const name = `${ownPrefix(actor)}queue`;

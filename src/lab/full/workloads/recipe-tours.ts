@@ -1,17 +1,17 @@
-// Tours of the recipes, with drawn options and their defaults. Each is a fixed sequence of calls on the app's one
-// client, under a name that extends those of its earlier tours. It predicts every answer, and what is left afterwards:
-// a lock ends, with its key and its lease.
+// Exercises the client's recipes with random and default options. Each "tour" is a fixed sequence of calls on the app's
+// shared client, under a name that shares a prefix with earlier tours. A tour checks every response, and checks that a
+// released lock leaves no key or lease behind.
 import { type Client, RpcError } from "../../../client/index.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";
 
 interface Tour extends Actor {
   readonly key: string;
-  /** Undefined: the method's default. */
+  /** Undefined selects the method's default. */
   readonly ttlSeconds: number | undefined;
-  /** Records a prediction, unless a fault may have had an effect on the result. */
+  /** Records an expected result, but only in runs without faults. */
   readonly expect: <T>(subject: string, actual: T, expected: T) => void;
-  /** Leaves a lock to be released after the tour, however that ends. */
+  /** Registers a lock to be released after the tour, even if the tour fails. */
   readonly leave: (held: AsyncDisposable | undefined) => void;
 }
 
@@ -26,7 +26,7 @@ const TOURS = [
   tourLease,
 ];
 const TTL_SECONDS = [1, 2, 2.1, 3, 7];
-/** The defaults and the cluster's minimum, stated a second time. */
+/** The client's default TTLs and the cluster's minimum TTL, repeated here as an independent specification. */
 const DEFAULT_SECONDS = { lock: 60, elect: 15, keep: 86_400 };
 const TTL_SECONDS_MIN = 2;
 /** The time from a deadline until its key is gone, and from a cancellation until its cleanup. */
@@ -82,7 +82,7 @@ async function tourElect(tour: Tour): Promise<void> {
   await runUnderLock(tour, DEFAULT_SECONDS.elect, (duty) => client.elect(key, duty, { ttlSeconds }));
 }
 
-/** The call settles as its function does, and the lock ends either way. */
+/** Checks that the call returns the callback's result or error, and releases the lock in both cases. */
 async function runUnderLock(
   tour: Tour,
   defaultSeconds: number,
@@ -206,7 +206,7 @@ async function tourLease(tour: Tour): Promise<void> {
   await expectEnded(tour, key, lease.id);
 }
 
-/** The name has one contender, whose lease has the TTL of the tour. Resolves with that lease. */
+/** Checks that the lock has exactly one contender, with the expected TTL. Returns the contender's lease ID. */
 async function expectContender(
   { client, ttlSeconds, expect }: Tour,
   name: string,

@@ -1,5 +1,5 @@
-// State that the store's history doesn't show, described as registers of one bit: a lease, a user or a permission
-// exists, or it doesn't. Each register lists the calls that set it, clear it and show it. contention.ts makes them.
+// Models state that is not visible in the store's history as one-bit registers: a lease, user or permission either
+// exists or does not. Each register lists the calls that set, clear and read it. contention.ts makes these calls.
 import { type Client, compare, op, renewLease } from "../../../client/index.ts";
 import {
   AlarmRequest_AlarmAction,
@@ -24,7 +24,7 @@ export interface RegisterCaller {
   readonly guest: Client;
 }
 
-/** Resolves with the bit that the call found, or with undefined if its answer doesn't show that. */
+/** Returns the value of the bit before the call, or undefined if the response does not reveal it. */
 export type RegisterAccess = (caller: RegisterCaller) => Promise<boolean | undefined>;
 
 export interface Register {
@@ -33,7 +33,7 @@ export interface Register {
   readonly set: RegisterAccess;
   readonly clear: RegisterAccess;
   readonly reads: Readonly<Record<string, RegisterAccess>>;
-  /** Errors that show nothing and change nothing. */
+  /** Expected errors that neither reveal nor change the bit. */
   readonly refusals?: readonly ExpectedError[];
 }
 
@@ -77,7 +77,7 @@ const NEEDS_WRITE = byPermission({
 });
 
 export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
-  // A deletion writes no mark, so the judges of the history can't attribute it.
+  // Covers plain deletes, which write no unique value and so cannot be identified in the store's history.
   key: {
     set: async ({ root }) => (await root.put(KEY, "", { prevKv: true })).prevKv !== undefined,
     clear: async ({ root }) => (await root.delete(KEY)).deleted === 1,
@@ -101,7 +101,7 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
       leaseTime: async ({ root }) => (await root.leaseTime(LEASE)).ttlSeconds > 0,
       put: setUnless("lease not found", ({ root }) => root.put(KEY, "", { lease: LEASE })),
       "get of its key": async ({ root }) => ((await root.getKey(KEY)) === undefined ? undefined : true),
-      // A deposed leader may still renew a lease that its successor has revoked, so only a refusal counts.
+      // A deposed leader may still renew a lease that its successor has revoked, so only a rejection counts.
       async renewal({ stage, root }) {
         const renewal = renewLease(root.connection, LEASE, { timeoutMs: root.connection.requestTimeoutMs });
         return (await stage.isRefused(renewal, "lease not found")) ? false : undefined;
@@ -125,7 +125,7 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
       grant: setUnless("user or role not found", ({ root }) => root.auth.grant(NAME, "read", KEY)),
     },
   },
-  // The leader refuses a change by its own state, which may be stale.
+  // The leader validates membership changes against its local state, which may be stale, so a rejection proves nothing.
   learner: {
     async set({ stage, root }) {
       await root.cluster.add(stage.run.cluster.peerUrlOf(LEARNER), { isLearner: true });
@@ -160,7 +160,7 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
       ),
       "call with a token": ({ guest }) => guest.auth.user(GUEST.user).then(() => true),
     },
-    // A call may share a sign-in that began before it, and the password may change again after a sign-in.
+    // A call may share an Authenticate request that started earlier, and the password may change again afterwards.
     refusals: ["wrong password", "invalid token"],
   },
   "root role": {
@@ -207,17 +207,17 @@ function permissionRegister(type: "read" | "write", reads: Register["reads"]): R
   };
 }
 
-/** If there is no learner, the id is that of no member. */
+/** Returns the learner's ID, or a nonexistent member ID if there is no learner. */
 async function findLearner({ cluster }: Client): Promise<bigint> {
   return (await cluster.members()).find(({ isLearner }) => isLearner)?.id ?? 1n;
 }
 
-/** The bit was set if the call gets this refusal, and clear if it is answered. */
+/** Reads the bit as set if the call fails with this error, and as clear if it succeeds. */
 function setIf(refusal: EndingName, call: Call): RegisterAccess {
   return (caller) => caller.stage.isRefused(call(caller), refusal);
 }
 
-/** The bit was clear if the call gets this refusal, and set if it is answered. */
+/** Reads the bit as clear if the call fails with this error, and as set if it succeeds. */
 function setUnless(refusal: EndingName, call: Call): RegisterAccess {
   return async (caller) => !(await caller.stage.isRefused(call(caller), refusal));
 }

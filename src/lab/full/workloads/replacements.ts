@@ -1,17 +1,17 @@
-// The replacement of members under faults, through the client: add a member, start it, promote it, and remove a
-// founder.
+// Replaces members during faults through the client: adds a member, starts it, promotes it, and removes an initial
+// member.
 import type { Client, ClusterMember } from "../../../client/index.ts";
 import type { RunStage } from "../stage.ts";
 import { SECRET_KEY } from "../users.ts";
 import { trespassOn } from "./trespasser.ts";
 
 const RETRY_MS = 250;
-/** With the shorter election timeout, a new member holds calls for 1.5 s. */
+/** Longer than the 1.5 s for which a new member holds calls when the cluster uses the shorter election timeout. */
 const CUT_OFF_MS = 2200;
-/** An earlier request may have made the change, or a learner may still lag. */
+/** Expected errors: an earlier attempt may already have made the change, or the learner may still be catching up. */
 const REFUSALS = ["failed-precondition", "not-found"] as const;
 
-/** Finishes a replacement that it has begun, also after the faults have ended. */
+/** Performs the planned replacements. Once started, a replacement continues even after the fault phase. */
 export async function replaceMembers(stage: RunStage): Promise<void> {
   const { run, plan, counts } = stage;
   const random = run.random("replacements");
@@ -48,7 +48,10 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
   }
 }
 
-/** A member that hasn't heard from a leader must not answer from its empty store, also when it stops waiting. */
+/**
+ * Checks that a member that hasn't heard from a leader never serves reads from its empty store, even after its wait
+ * times out.
+ */
 async function readBeforeCatchUp(stage: RunStage, joiner: string): Promise<void> {
   const member = stage.run.cluster.member(joiner);
   const deadline = stage.run.nowMs + RETRY_MS;
@@ -64,8 +67,8 @@ async function readBeforeCatchUp(stage: RunStage, joiner: string): Promise<void>
 }
 
 /**
- * A new voter is listed as one before it has its vote. It serves linearizable reads only afterwards
- * (docs/operate/membership.md).
+ * Waits until a new voter can vote. The member list shows it as a voter earlier, but it serves linearizable reads only
+ * once it can vote (docs/operate/membership.md).
  */
 async function awaitVote(stage: RunStage, joiner: string): Promise<void> {
   await using client = stage.connect("root", { members: [joiner] });

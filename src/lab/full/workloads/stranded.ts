@@ -9,15 +9,13 @@ import { LEASED_PREFIX, SECRET_KEY } from "../users.ts";
 import { messagesOf } from "./answers.ts";
 
 const POLL_MS = 50;
-/** A member ends such streams after three. */
+/** A member closes streams that require a leader after three election timeouts without one. */
 const LEADERLESS_TIMEOUTS_MAX = 4;
 const TTL_SECONDS = 2;
 /** Below the timeout of a renewal, which is a third of the TTL. */
 const ANSWER_DELAY_MS_MAX = 600;
 
-/**
- * Keeps a stream open that requires a leader. If its member is without one for long, this waits for the stream's end.
- */
+/** Opens a watch stream that requires a leader. If the member stays leaderless, waits for it to close the stream. */
 export async function watchAt(stage: RunStage, name: string): Promise<void> {
   const { run, plan } = stage;
   await using client = stage.connect("root", { members: [name] });
@@ -44,7 +42,9 @@ export async function watchAt(stage: RunStage, name: string): Promise<void> {
   await ended;
 }
 
-/** Relies on a lease until it is reported lost. First its answers become slow, and then no request gets through. */
+/**
+ * Uses a lease until the client reports it lost. First the responses are delayed, and then all requests are blocked.
+ */
 export async function holdOnFailingLink(stage: RunStage): Promise<void> {
   const { run, evidence } = stage;
   const random = run.random("failing link");

@@ -1,4 +1,4 @@
-// The trespasser: callers other than root ask single members for what only root may have.
+// The unauthorized-call workload: callers without root access send root-only requests to individual members.
 import { create } from "@bufbuild/protobuf";
 import { type Client, RpcError } from "../../../client/index.ts";
 import { Auth } from "../../../protocol/etcd/proto/index.ts";
@@ -16,8 +16,7 @@ const CALLERS = {
 type Caller = keyof typeof CALLERS;
 
 /**
- * Each resolves with the revision of the answer if the member's own users decide about it, and otherwise with
- * undefined.
+ * An action returns the revision of its response if the member authorizes it from local state, and otherwise undefined.
  */
 const ACTIONS: Readonly<Record<string, (client: Client, signal: AbortSignal) => Promise<number | undefined>>> = {
   "a serializable get": async (client) => (await client.get(SECRET_KEY, { serializable: true })).header.revision,
@@ -68,8 +67,8 @@ export async function trespassOn(stage: RunStage, member: string, caller: Caller
 }
 
 /**
- * Sends some RPCs without the user that they need, to a member that is up to date. The requests are empty: the check of
- * the caller comes first.
+ * Sends a sample of RPCs with insufficient credentials to an up-to-date member. The requests can be empty, because
+ * authorization precedes validation.
  */
 export async function trespassByRpcs(stage: RunStage, member: string): Promise<void> {
   const random = stage.run.random("trespasser/rpcs");
@@ -107,7 +106,7 @@ async function sendEmpty({ connection }: Client, method: Rpc["method"]): Promise
   return firstMessageOf(stream);
 }
 
-/** Signs in, and uses the token only when it has expired. */
+/** Obtains a token, and checks that it is rejected after it has expired. */
 export async function useExpiredToken(stage: RunStage, ttlMs: number): Promise<void> {
   const { run, evidence, counts } = stage;
   await using client = stage.connect(undefined);

@@ -1,5 +1,5 @@
-// Volleys of calls by a client that stays with one member, whatever happens to it. An app would switch members, and so
-// never see how the member itself ends a request.
+// Sends bursts of calls ("volleys") from a client that is pinned to one member. An app's client would fail over, and so
+// would never see how the member itself fails a request.
 
 import { renewLease } from "../../../client/index.ts";
 import { PAGE_SIZES } from "../../../client/internal/index.ts";
@@ -12,7 +12,7 @@ import { callOnce, putOnce } from "./key-values.ts";
 const PATIENT_MS = 10_000;
 /** The calls of a volley begin within this time, so that a fault finds them at different stages. */
 const SPREAD_MS = 10;
-/** The maximum pauses after each volley. The second may find a leader that is deposed unawares, the third none. */
+/** The maximum pause after each burst. The second burst may reach a stale leader, and the third may find no leader. */
 const PAUSES_MS = [1200, 1500, 10];
 
 /** Calls `onBegin` when the first volley begins. */

@@ -1,5 +1,5 @@
-// Several watchers on one stream, as etcd's clients have them. Keelson's client opens a stream for each, and drops
-// repeated events, which would hide some mistakes of a member.
+// Multiplexes several watchers on one stream, as etcd's clients do. Keelson's client opens a stream per watcher and
+// drops duplicate events, which would hide some server bugs.
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { keyRange } from "../../../client/index.ts";
 import { changeOf } from "../../../client/internal/index.ts";
@@ -41,7 +41,7 @@ export async function shareStreamOnce(actor: Actor): Promise<void> {
 
 class StreamWatchers {
   readonly #actor: Actor;
-  /** A member answers create requests in their order. */
+  /** Pending create requests. A member responds to them in order. */
   readonly #requested: RequestedWatcher[] = [];
   readonly #running = new Map<bigint, { readonly watch: RecordedWatch; readonly prevKv: boolean }>();
 
@@ -49,7 +49,9 @@ class StreamWatchers {
     this.#actor = actor;
   }
 
-  /** Ids are few, so that they collide and are reused. With 0, the member chooses one. */
+  /**
+   * Returns a random request. It uses few watch IDs, so that they collide and are reused. ID 0 lets the member choose.
+   */
   drawRequest(): Request {
     const { random } = this.#actor;
     const watchId = random.pick([0n, 0n, 1n, 2n]);

@@ -1,4 +1,5 @@
-// The watch workloads: the witness, which records the store's whole history, and the apps' watchers, which come and go.
+// The watch workloads: the "witness", a watcher that records the store's full history, and the apps' short-lived
+// watchers.
 import {
   CompactedError,
   RestoredError,
@@ -33,7 +34,7 @@ export async function witness(stage: RunStage): Promise<void> {
   const client = stage.connect("root");
   const watchAll = () => client.watch("", { prefix: true, startRevision: 1 });
   let watcher = watchAll();
-  // Only a watcher that exists survives an outage, and the faults have begun.
+  // Faults have already started, and a watcher survives outages only once it is established, so retry until then.
   while (!(await stage.unlessFailed(watcher.ready().then(() => true)))) watcher = watchAll();
   for await (const { events } of watcher) {
     for (const event of events) {
@@ -47,7 +48,7 @@ export function watchOnce(actor: Actor): Promise<void> {
   const { stage, random } = actor;
   if (stage.phase !== "faults" || random.chance(0.4)) return watchArea(actor);
   if (random.chance(0.3)) return stage.unlessFailed(followLiveMap(actor));
-  // A compaction during a history leaves a gap in it.
+  // A concurrent compaction would leave a gap in the result of `history`.
   return !stage.plan.compacts && random.chance(0.25) ? readHistory(actor) : watchBriefly(actor);
 }
 
@@ -71,7 +72,9 @@ function watchArea(actor: Actor): Promise<void> {
   });
 }
 
-/** A watch that may never receive an event: of one key, with a filter, or on a lent role. */
+/**
+ * Runs a time-limited watch that may receive no events: on one key, with a filter, or under a temporarily granted role.
+ */
 function watchBriefly(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
   const needsLoan = stage.plan.hasAuth && app.user === LOAN.user && random.chance(0.6);
@@ -156,7 +159,7 @@ async function readHistory(actor: Actor): Promise<void> {
   }
 }
 
-/** Records one step of a watcher. */
+/** Records one watch response. */
 export function noteChange(
   { stage, name: reader }: Actor,
   watch: RecordedWatch,

@@ -8,7 +8,7 @@ import { messagesOf, noteKeys, recordedGet } from "./answers.ts";
 const PREFIX = `${PRIVATE_PREFIX}wide/`;
 const END = `${PREFIX}~`;
 const KEYS_PER_TXN = 128;
-/** The thresholds of the store and the API are at up to 1,000 keys. */
+/** Exceeds the batching thresholds of the store and the API, which are at most 1,000 keys. */
 const KEYS = 9 * KEYS_PER_TXN;
 
 export async function putWideBatch(stage: RunStage): Promise<void> {

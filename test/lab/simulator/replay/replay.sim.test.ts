@@ -1,6 +1,6 @@
-// Decisions that are recorded, thinned out, shrunk, written down and replayed.
+// Tests recording, shrinking, saving and replaying the simulator's random decisions.
 //
-//   KEELSON_SEED=17   begins with this seed
+// Set KEELSON_SEED to choose the first seed.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -1,16 +1,16 @@
-// Runs in a worker: patches what it loads, then runs a scenario.
+// A worker thread that applies source patches and then runs a scenario.
 import { parentPort, workerData } from "node:worker_threads";
 import type { RuleViolation, Scenario } from "../../../../src/lab/simulator/index.ts";
 import { patchModules } from "../../../mutations/patched-modules.ts";
 import type { Patch } from "../../../mutations/planted-bug.ts";
 
-/** What a worker is to do. */
+/** The worker's input. */
 export interface ScenarioTask {
   readonly patches: readonly Patch[];
   readonly scenario: Scenario;
 }
 
-/** What came of it. */
+/** The worker's result. */
 export interface ScenarioResult {
   readonly violation: RuleViolation | undefined;
 }

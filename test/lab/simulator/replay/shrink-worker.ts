@@ -1,25 +1,25 @@
-// Runs in a worker: patches what it loads, looks for the first of some seeds that is violated, and shrinks it.
+// A worker thread that applies source patches, finds the first failing seed in a list, and shrinks it.
 import { parentPort, workerData } from "node:worker_threads";
 import type { RuleViolation, Scenario, SystemName } from "../../../../src/lab/simulator/index.ts";
 import { patchModules } from "../../../mutations/patched-modules.ts";
 import type { Patch } from "../../../mutations/planted-bug.ts";
 
-/** What a worker is to do. */
+/** The worker's input. */
 export interface ShrinkTask {
   readonly patches: readonly Patch[];
   readonly seeds: readonly string[];
   readonly system?: SystemName | undefined;
-  /** Shrinking ends after so much processor time of this thread, with the best so far. */
+  /** The CPU time limit for shrinking. When it is reached, the best result so far is returned. */
   readonly limitMs: number;
 }
 
-/** What came of it; `shrunk` is absent when no seed was violated. */
+/** The worker's result. `shrunk` is absent if no seed failed. */
 export interface ShrinkNews {
   readonly seeds: number;
   readonly shrunk?: {
     readonly scenario: Scenario;
     readonly violation: RuleViolation;
-    /** Decisions before. */
+    /** The number of decisions before shrinking. */
     readonly recorded: number;
     readonly replays: number;
     readonly complete: boolean;
