@@ -4,7 +4,7 @@ import { assertCatches, type Catch } from "../mutations/tests-against-patches.ts
 
 const RENEWAL = {
   file: "test/lab/simulator/model.sim.test.ts",
-  name: "a renewal that arrives before its lease's grant extends the lease in a later turn",
+  name: "the model accepts a lease renewal that arrives before the grant and is applied later",
 };
 
 const TAKEN_BACK: Readonly<Record<string, Catch>> = {
@@ -18,7 +18,7 @@ const TAKEN_BACK: Readonly<Record<string, Catch>> = {
     ],
     test: RENEWAL,
   },
-  "the model drops a waiting renewal in the turn of its lease's grant": {
+  "the model drops a pending renewal in the event loop iteration that grants its lease": {
     patches: [
       {
         file: "src/lab/simulator/invariants/lease-deadlines.ts",
@@ -28,7 +28,7 @@ const TAKEN_BACK: Readonly<Record<string, Catch>> = {
     ],
     test: RENEWAL,
   },
-  "the judge of the transport excuses only the sender's closed connections": {
+  "the transport checker allows message loss only when the sender closes the connection": {
     patches: [
       {
         file: "src/lab/engine/peers/transport-judge.ts",
@@ -41,14 +41,14 @@ const TAKEN_BACK: Readonly<Record<string, Catch>> = {
       name: "an append may be lost when the follower learns a new address of the leader",
     },
   },
-  "the operator leaves a volume of an earlier epoch alone": {
+  "the simulated operator does not wipe a volume from an earlier epoch": {
     patches: [{ file: "src/lab/join/operator.ts", find: " || predatesEpoch", replace: "" }],
     test: {
       file: "test/lab/join/rare-joins.sim.test.ts",
-      name: "the operator empties a volume that is rolled back to before all members moved",
+      name: "the simulated operator wipes a volume that is rolled back to before all addresses changed",
     },
   },
 };
 
 for (const [mistake, caught] of Object.entries(TAKEN_BACK))
-  test(`a test fails if ${mistake}`, () => assertCatches(caught));
+  test(`a regression test fails if ${mistake}`, () => assertCatches(caught));

@@ -82,7 +82,7 @@ function startWorkloads(stage: RunStage): void {
   if (tokenTtlMs !== undefined)
     stage.start("the expired token", () => stage.unlessFailed(useExpiredToken(stage, tokenTtlMs)));
   stage.start(REPLACEMENTS, () => replaceMembers(stage));
-  if (plan.hasAuth) stage.start("the trespasser", () => trespassOnAll(stage));
+  if (plan.hasAuth) stage.start("the unauthorized calls", () => trespassOnAll(stage));
   for (const app of plan.apps) startApp(stage, app);
 }
 
@@ -124,7 +124,7 @@ async function end(stage: RunStage): Promise<void> {
   await requireWithin(stage, {
     rule: "a watcher catches up",
     ms: SERVICE_MS,
-    pending: () => (evidence.revision < revision ? [`revision ${revision}, at the witness`] : []),
+    pending: () => (evidence.revision < revision ? [`revision ${revision} to reach the watcher on all keys`] : []),
   });
   if (stage.plan.hasAuth) await stage.unlessFailed(endAuth(stage));
 }
@@ -146,7 +146,7 @@ async function readStore(stage: RunStage, member: string): Promise<number> {
     await stage.run.sleep(POLL_MS);
     result = await read();
   }
-  if (result === undefined) throw new LivenessViolation("every member serves again", `${member} answered no read`);
+  if (result === undefined) throw new LivenessViolation("every member serves again", `${member} did not serve a read`);
   const { revision, memberId, raftTerm } = result.header;
   noteRange(stage, { reader: `a client of ${member}`, query: { key: "", prefix: true }, revision, notBefore }, result);
   stage.predict(`the id in a header of ${member}`, memberId, stage.run.cluster.member(member).id);

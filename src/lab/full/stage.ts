@@ -160,7 +160,7 @@ export class RunStage {
   /** Expects a call to fail with the given error, unless a fault makes it fail first. */
   async expectRefusal(subject: string, call: Promise<unknown>, refusal: EndingName): Promise<void> {
     const isRefused = await this.unlessFailed(this.isRefused(call, refusal));
-    if (isRefused !== undefined) this.predict(`whether ${subject} is refused`, isRefused, true);
+    if (isRefused !== undefined) this.predict(`whether ${subject} is rejected`, isRefused, true);
   }
 
   /** Resolves with undefined if the call fails. See `noteError`. */

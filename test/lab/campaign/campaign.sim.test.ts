@@ -52,7 +52,7 @@ const expected: Readonly<Record<string, { readonly oddity: Oddity; readonly orac
   16: { oddity: "hangs", oracle: "hung" },
 };
 
-test("a seed that violates, throws, kills its worker or hangs is reported; all others run, each once", async () => {
+test("a seed batch reports violations, exceptions, worker crashes and hangs, and runs each seed once", async () => {
   const { campaign, told } = oddCampaign({ seeds: { from: 1, to: 19 }, taskLimitMs: 4_000 });
   const state = await campaign.run();
   const oracles = Object.fromEntries(Object.entries(expected).map(([seed, { oracle }]) => [seed, oracle]));
@@ -69,7 +69,7 @@ test("a seed that violates, throws, kills its worker or hangs is reported; all o
   assert.equal(coverage["an interesting thing"], 16);
 });
 
-test("what a campaign prints names the seed, the rule, what happened, the replay command, and counters that stand at zero", async () => {
+test("the batch summary shows the failed seed, rule, details, replay command and zero coverage counters", async () => {
   const { campaign } = oddCampaign({ seeds: { from: 8, to: 15 } });
   const text = textOf(await campaign.run());
   assert.match(text, /^seeds 8\.\.15: 8 runs, 3 FAILED, in /);
@@ -83,14 +83,14 @@ test("what a campaign prints names the seed, the rule, what happened, the replay
   assert.match(text, /never reached, and therefore untested:\n(?: +0 {2}.*\n)* +0 {2}snapshots installed\n/);
 });
 
-test("a campaign may end at the first failure", async () => {
+test("stopOnFailure ends a seed batch at the first failure", async () => {
   const { campaign } = oddCampaign({ seeds: { from: 12, to: 14 }, stopOnFailure: true, jobs: 1 });
   const state = await campaign.run();
   assert.deepEqual(oraclesOf(state), { 13: "ghost" });
   assert.deepEqual([state.totals.runs, state.isInterrupted], [2, true]);
 });
 
-test("an interrupted campaign gives what it has, and goes on later with what it has not", async () => {
+test("an interrupted seed batch returns partial results and resumes with the remaining seeds", async () => {
   const { campaign } = oddCampaign({ seeds: { from: 100, to: 999_999 } });
   setTimeout(() => campaign.interrupt(), 1_500);
   const first = await campaign.run();
@@ -104,7 +104,7 @@ test("an interrupted campaign gives what it has, and goes on later with what it 
   assert.equal(second.totals.runs, runs + 21, "and none twice");
 });
 
-test("equal seeds give an equal digest, in whatever order they run", async () => {
+test("the trace digest of a seed batch does not depend on execution order", async () => {
   const digest = async (jobs: number) => {
     const { campaign } = oddCampaign({ seeds: { from: 1, to: 9 }, jobs });
     return (await campaign.run()).totals.traceDigest;
@@ -114,14 +114,14 @@ test("equal seeds give an equal digest, in whatever order they run", async () =>
   assert.notEqual(other.totals.traceDigest, await digest(1));
 });
 
-test("no run begins when the time is up", async () => {
+test("a seed batch starts no more runs after its time limit", async () => {
   const { campaign } = oddCampaign({ seeds: { from: 1, to: 999_999_999 }, limitMs: 1 });
   const state = await campaign.run();
   assert.ok(state.totals.runs <= 4, `${state.totals.runs} runs`);
   assert.equal(state.isInterrupted, false);
 });
 
-test("workers that cannot start are an error that tells why, not an endless loop", async () => {
+test("a seed batch fails with the cause if its workers cannot start", async () => {
   const { campaign } = oddCampaign({ seeds: { from: 1, to: 9 }, program: "no-such-program.ts" });
   await assert.rejects(campaign.run(), /a worker process cannot start: exit status 1\n.*no-such-program/s);
 });

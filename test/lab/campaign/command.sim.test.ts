@@ -71,7 +71,7 @@ for (const [words, message] of [
   [["--report", "/dev/null/r.json"], /--report \/dev\/null\/r\.json: /],
   [["surplus"], /too many arguments/],
 ] as const) {
-  test(`one clear line: ${words.join(" ")}`, async () => {
+  test(`simulate prints a one-line usage error for ${words.join(" ")}`, async () => {
     const command = simulateCommand().configureOutput({ outputError: () => {} });
     await assert.rejects(
       command.exitOverride().parseAsync(words, { from: "user" }),
@@ -84,14 +84,14 @@ for (const [words, message] of [
   [["--sed", "3"], /^keelson: unknown option '--sed' .*; allowed: --seeds, .*\n$/],
   [["--seed", "1", "--seeds", "1..2"], /^keelson: --seed and --seeds exclude each other\n$/],
 ] as const) {
-  test(`exit status 2: ${words.join(" ")}`, () => {
+  test(`simulate exits with status 2 for ${words.join(" ")}`, () => {
     const { status, stdout, stderr } = simulate(...words);
     assert.match(stderr, message);
     assert.deepEqual([status, stdout], [2, ""]);
   });
 }
 
-test("its help names every flag, shows examples, and fits a terminal", () => {
+test("simulate --help lists every flag, shows examples and fits in 80 columns", () => {
   const { status, stdout } = simulate("--help");
   assert.equal(status, 0);
   for (const { long } of simulateCommand().options) assert.ok(stdout.includes(long ?? "none"), long);
@@ -102,7 +102,7 @@ test("its help names every flag, shows examples, and fits a terminal", () => {
   );
 });
 
-test("a campaign of clusters: result, coverage and report; the same seeds again give the same digest", () => {
+test("simulate --seeds prints results and coverage, and a resumed batch has the same totals as a full run", () => {
   const first = simulate("--seeds", "1..3", "--report", "cluster.json");
   assert.equal(first.status, 0, first.stdout + first.stderr);
   assert.match(first.stdout, /^seeds 1\.\.3: 3 runs, none failed, in /);
@@ -137,7 +137,7 @@ test("a campaign of clusters: result, coverage and report; the same seeds again 
   assert.equal(other.status, 2);
 });
 
-test("one seed tells what happened in it, and its trace can be kept, gzipped", () => {
+test("simulate --seed prints a summary and can write a gzipped trace", () => {
   const { status, stdout } = simulate("--seed", "1", "--trace", "seed.jsonl.gz", "--replicas", "3");
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^seed 1 {2}passed {2}[\d.]+ s of virtual time, \d+ events, \d+ of \d+ operations answered\n/);
@@ -149,7 +149,7 @@ test("one seed tells what happened in it, and its trace can be kept, gzipped", (
   assert.ok(lines.length > 1_000, `${lines.length} events`);
 });
 
-test("whole members: a campaign, and one seed of it again", () => {
+test("simulate --system members runs a batch of seeds and replays one of them", () => {
   const words = ["--system", "members", "--replicas", "3"];
   const { status, stdout } = simulate(...words, "--seeds", "1..2", "--report", "members.json");
   assert.equal(status, 0, stdout);
@@ -181,7 +181,7 @@ async function campaignThatReaches(
   return steps * step;
 }
 
-test("the full system: a campaign, and one seed of it again, traced, and from the sources", async () => {
+test("simulate --system full runs a batch, and a traced seed has the same hash as when run from source", async () => {
   const situations = ["calls answered", "calls denied", "events delivered", "locks acquired", "members removed"];
   await campaignThatReaches(situations, { words: ["--system", "full", "--jobs", "1"], report: "full.json", step: 4 });
   const { job, totals } = reportIn("full.json");
@@ -199,7 +199,7 @@ test("the full system: a campaign, and one seed of it again, traced, and from th
   assert.deepEqual([stats.status, stats.stderr], [0, ""]);
 });
 
-test("the system join: seeds repeat exactly, merged shards equal one campaign, and a trace can be read", async () => {
+test("simulate --system join is deterministic, merges shards exactly and writes a readable trace", async () => {
   const words = ["--system", "join", "--twice", "--jobs", "1"];
   const situations = ["starts: new cluster", "starts: join", "starts: replacement", "disks wiped"];
   const last = await campaignThatReaches(situations, { words, report: "join.json", step: 10 });
@@ -215,7 +215,7 @@ test("the system join: seeds repeat exactly, merged shards equal one campaign, a
   assert.deepEqual([stats.status, stats.stderr], [0, ""]);
 });
 
-test("shrink refuses the systems without scenarios in one line", () => {
+test("shrink rejects systems that have no scenario files with a one-line error", () => {
   for (const system of ["full", "join"]) {
     const words = ["shrink", "--system", system, "--seed", "1", "-o", `${system}.scenario`];
     const { status, stderr } = spawnSync(PROGRAM, words, { cwd: directory, encoding: "utf8" });
@@ -224,13 +224,13 @@ test("shrink refuses the systems without scenarios in one line", () => {
   }
 });
 
-test("the exhaustive search says how much it has seen, and which bounds it has", () => {
+test("simulate --exhaustive prints its bounds and the number of explored states", () => {
   const { status, stdout } = simulate("--exhaustive", "timeouts=1,proposals=0,crashes=0");
   assert.equal(status, 0, stdout);
   assert.match(stdout, /up to 1 timeout,.*\n231 states, .*: no rule is broken/);
 });
 
-test("a config with many seeds gives the distribution of its score", () => {
+test("simulate --config reports the score distribution over many seeds", () => {
   writeFileSync(path.join(directory, "short.json"), JSON.stringify({ ...SHORT, drops: 0.2 }));
   const { status, stdout } = simulate("--config", "short.json", "--seeds", "1..6", "--json");
   assert.equal(status, 0, stdout);
@@ -247,7 +247,7 @@ test("a config with many seeds gives the distribution of its score", () => {
   assert.equal(JSON.parse(one.stdout)[0].statistics.totalMessages, messages.max, "the seed replays its run");
 });
 
-test("a config that cannot pass: its seeds are named with a reason and a replay command, exit status 1", () => {
+test("simulate --config lists failing seeds with a reason and a replay command, and exits with status 1", () => {
   const cut = { type: "part_oneway", time: 0, from: ["0000", "0001", "0002"], to: "others" };
   const events = [["0000"], ["0001"], ["0002"]].map((from) => ({ ...cut, from }));
   writeFileSync(path.join(directory, "hopeless.json"), JSON.stringify({ ...SHORT, events }));
@@ -261,7 +261,7 @@ test("a config that cannot pass: its seeds are named with a reason and a replay 
   assert.equal(simulate("--config", "hopeless.json", "--seed", "3").status, 1);
 });
 
-test("Ctrl-C prints what is there, leaves a report to go on from, and no worker behind", async () => {
+test("Ctrl-C makes simulate print partial results and write a resumable report", async () => {
   const words = ["simulate", "--config", "simple-1", "--seeds", "1..100000", "--report", "cut.json"];
   const child = spawn(PROGRAM, words, { cwd: directory, stdio: ["ignore", "pipe", "pipe"] });
   let stdout = "";

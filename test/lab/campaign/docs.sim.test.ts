@@ -6,7 +6,7 @@ import { simulateCommand } from "../../../src/cli/lab/commands/simulate.ts";
 
 const page = readFileSync(new URL("../../../docs/lab/simulator.md", import.meta.url), "utf8");
 
-test("every flag on the page is one of the command", () => {
+test("every flag in docs/lab/simulator.md exists in keelson simulate", () => {
   const flags = ["--help", ...simulateCommand().options.map(({ long }) => long)];
   const named = page.match(/--[a-z][a-z-]*/g) ?? [];
   assert.ok(named.length > 5, `${named.length} flags`);

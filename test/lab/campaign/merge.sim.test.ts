@@ -122,7 +122,7 @@ test("any number of shards, run and merged in any order, give the report and sum
   fc.assert(property, { numRuns: 100 });
 });
 
-test("so do shards that were cut short and resumed, even between the configs of one seed", async () => {
+test("interrupted and resumed shards merge exactly, even if interrupted between the configs of one seed", async () => {
   const property = fc.asyncProperty(plans(12), fc.integer({ min: 1, max: 3 }), async (plan, count) => {
     const resumed = async (shard: Plan) => executed(shard, { earlier: await executed(shard, { isCut: true }) });
     assertSame(merged(await Promise.all(shardsOf(plan, count).map(resumed))), await executed(plan));
@@ -133,7 +133,7 @@ test("so do shards that were cut short and resumed, even between the configs of 
   await fc.assert(property, { numRuns: 3, examples: [[plan, 1]] });
 });
 
-test("of more than 1,000 failures, those of the lowest seeds are kept", () => {
+test("a merged report keeps the 1,000 failures with the lowest seeds", () => {
   const plan = { job: CORE, seeds: { from: 1, to: 2_200 } };
   const whole = merged(
     shardsOf(plan, 3)
@@ -157,14 +157,14 @@ const [A, B, C] = [third(1), third(2), third(3)];
 const on = (provenance: Partial<Provenance>) => ({ ...C, provenance: { ...PROVENANCE, ...provenance } });
 const unsharded = (from: number, to: number, job: Job = CORE) => tallied({ job, seeds: { from, to } });
 
-test("times add up, the start is the earliest, and every platform is named", () => {
+test("a merged report sums the durations, keeps the earliest start and lists every platform", () => {
   const other = { ...on({ platform: "darwin arm64", cores: 8 }), wallMs: 500, startedAt: "2025-12-31T00:00:00.000Z" };
   const { wallMs, startedAt, provenance, figures } = merged([A, other, B]);
   assert.deepEqual([wallMs, startedAt, figures.runsPerSecond], [2_500, other.startedAt, 9 / 2.5]);
   assert.deepEqual(provenance, { ...PROVENANCE, platform: "darwin arm64, linux x64", cores: 8 });
 });
 
-test("campaigns over adjacent seeds merge without --shard", () => {
+test("reports of adjacent seed ranges merge without --shard", () => {
   assertSame(merged([unsharded(5, 9), unsharded(1, 4)]), unsharded(1, 9));
 });
 
@@ -222,12 +222,12 @@ for (const [reports, message] of [
     /a\.json has the quantiles of its configs, but not their runs/,
   ],
 ] as const) {
-  test(`refused: ${message.source.replaceAll("\\", "")}`, () => {
+  test(`merge rejects reports with the error: ${message.source.replaceAll("\\", "")}`, () => {
     assert.throws(() => merged(reports), { name: "ReportError", message });
   });
 }
 
-test("the reports of releases open, and are their own merge", () => {
+test("simulation reports from earlier releases can be read and merged", () => {
   const files = globSync(path.join(ROOT, "test/fixtures/releases/*/campaign-report.json"));
   assert.equal(files.length, 2);
   for (const file of files) {

@@ -47,7 +47,7 @@ test("more shards than seeds, counted from 0, give the report, summary and exit 
   assert.equal((await assertAsSingleRun("members", command)).status, 0);
 });
 
-test("a shard resumes after kill -9, and is refused until it has finished; failing seeds give exit status 1", async () => {
+test("a killed shard resumes, cannot be merged until it finishes, and exits with status 1 if seeds fail", async () => {
   const command = "simulate --config hopeless.json calm.json --seeds 1..12 --jobs 1";
   const shard = (index: number) => `${command} --shard ${index}/2 --report killed/${index}.json --resume`;
   const second = keelson(shard(2));
@@ -119,7 +119,7 @@ for (const [command, words, message] of [
   [mergeCommand, [RELEASED, "--report", `junit=${at("r.xml")}`], /--report junit is for keelson course/],
   [mergeCommand, [file("own.json", text), "--report", at("own.json")], /is one of the reports to merge/],
 ] as const) {
-  test(`one clear line: ${message.source.replaceAll("\\", "")}`, async () => {
+  test(`sharding and merging report a one-line usage error: ${message.source.replaceAll("\\", "")}`, async () => {
     const quiet = command().configureOutput({ outputError: () => {} });
     await assert.rejects(quiet.exitOverride().parseAsync(words, { from: "user" }), (error: Error) => {
       assert.match(error.message, message);

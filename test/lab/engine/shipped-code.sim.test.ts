@@ -17,7 +17,7 @@ function firstSeed({ isAuto }: { isAuto: boolean }): string {
 }
 
 for (const isAuto of [true, false]) {
-  test(`a start ${isAuto ? "with" : "without"} auto does no real work, repeats, and leaves nothing behind`, async () => {
+  test(`simulated ${isAuto ? "automatic" : "static"} bootstrap is repeatable, with no real I/O or leaks`, async () => {
     const real = new Set<string>();
     const processes: WeakRef<object>[] = [];
     const hook = createHook({

@@ -61,7 +61,7 @@ async function start(
   return exits[0];
 }
 
-test("no two crashes during a first start prevent the next one", async () => {
+test("a member can start after any two crashes during its first startup", async () => {
   for (let first = 1; first <= CHANGES_MAX; first++)
     for (let second = 1; second <= CHANGES_MAX; second++)
       for (let seed = 1; seed <= SEEDS; seed++) {
@@ -73,7 +73,7 @@ test("no two crashes during a first start prevent the next one", async () => {
       }
 });
 
-test("a damaged log is a refusal to start if a fault has damaged it, and otherwise fails the run", async () => {
+test("a corrupt WAL prevents startup, and fails the simulation unless the corruption was injected", async () => {
   const disk = new VirtualFiles();
   await start(disk, { seed: "sound" });
   flipBit(disk, DATA_LAYOUT.wal, new Prng("damage"));

@@ -13,7 +13,7 @@ import { CHECKS } from "./client-methods.ts";
 const SEEDS_MAX = 500;
 const OWNERS = { client: Client, auth: AuthCalls, cluster: ClusterCalls, maintenance: MaintenanceCalls };
 
-test("every row of the table that names a workload is reached", async () => {
+test("each simulator workload calls the client methods and options listed for it in the coverage table", async () => {
   const missing = new Set(
     [...CHECKS].flatMap(([subject, check]) => ("caller" in check ? `${subject} in ${check.caller}` : [])),
   );

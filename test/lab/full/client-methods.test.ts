@@ -5,7 +5,7 @@ import { PUBLIC_METHODS } from "../../client/public-methods.ts";
 import { isDeclared } from "../../mutations/declared-tests.ts";
 import { CHECKS } from "./client-methods.ts";
 
-test("each method that a client has at run time has a row", () => {
+test("every public client method has a row in the coverage table", () => {
   const methods = PUBLIC_METHODS.filter((name) => !/^(compare|op)\./.test(name));
   assert.deepEqual(
     methods.filter((name) => !CHECKS.has(name)),
@@ -13,7 +13,7 @@ test("each method that a client has at run time has a row", () => {
   );
 });
 
-test("each test that the table names is in its file", () => {
+test("every test named in the client coverage table exists", () => {
   const missing = [...CHECKS].filter(([, check]) => "file" in check && !isDeclared(check));
   assert.deepEqual(missing, [], "after renaming or moving a test, update test/lab/full/client-methods.ts");
 });

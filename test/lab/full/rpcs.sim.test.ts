@@ -9,12 +9,12 @@ import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 
 const SEEDS_MAX = 100;
 
-test("the table has every method that members serve", () => {
+test("the simulator's RPC table lists every method that members serve", () => {
   const paths = RPCS.map(({ method }) => `/${method.parent.typeName}/${method.name}`);
   assert.deepEqual(paths.sort(), METHODS.map(({ path }) => path).sort());
 });
 
-test("members answer every RPC to the caller that the table names, and no call gets a warning", async (t) => {
+test("the full simulation exercises every RPC from its listed caller, without client warnings", async (t) => {
   const warn = t.mock.method(process, "emitWarning");
   const missing = new Set(RPCS.map(({ method, caller }) => `${method.name} response to ${caller}`));
   const trace = (event: TraceEvent): void => {

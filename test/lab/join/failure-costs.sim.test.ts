@@ -37,7 +37,7 @@ function* requireWaiting(stage: JoinStage, machines: readonly JoinMachine[]): Wa
   });
 }
 
-episode("a majority that has moved waits, and continues with its ids once the last voter has moved", function* (stage) {
+episode("a majority with new addresses waits until the last voter moves, and keeps its member IDs", function* (stage) {
   const [ids, majority] = [stage.machines.map(idOn), stage.machines.slice(1)];
   reboot(stage, majority, move);
   yield* requireWaiting(stage, majority);
@@ -49,7 +49,7 @@ episode("a majority that has moved waits, and continues with its ids once the la
 });
 
 episode(
-  "without auto, a cluster stops when all its addresses change",
+  "without automatic membership, a cluster is unavailable after all its addresses change",
   function* (stage) {
     reboot(stage, stage.machines, (machine) => machine.move());
     yield* throughout(stage, WATCHED_MS, () => {
@@ -61,7 +61,7 @@ episode(
   { isAuto: false },
 );
 
-episode("an empty majority begins no cluster while the only member with data is down", function* (stage) {
+episode("a majority with wiped disks does not bootstrap while the only member with data is down", function* (stage) {
   const [survivor = assert.fail(), ...majority] = stage.machines;
   const start = survivor.crash("power failure", stage.timeline.random("crash"));
   reboot(stage, majority, wipe);
@@ -70,14 +70,14 @@ episode("an empty majority begins no cluster while the only member with data is 
   yield* requireWaiting(stage, majority);
 });
 
-episode("when every disk is lost, an empty cluster begins under another id", function* (stage) {
+episode("when every disk is lost, an empty cluster is bootstrapped with a new ID", function* (stage) {
   reboot(stage, stage.machines, wipe);
   yield* recovery(stage);
-  const [lost, begun = assert.fail("no cluster has begun")] = stage.judge.clusters;
+  const [lost, begun = assert.fail("no cluster was bootstrapped")] = stage.judge.clusters;
   assert.notEqual(begun.id, lost?.id);
   assert.notDeepEqual(lost?.acknowledged, []);
   for (const { member } of stage.machines) {
-    const { store } = member?.served.watchable ?? assert.fail("a host is no member");
+    const { store } = member?.served.watchable ?? assert.fail("a host is not a member");
     for (const key of lost?.acknowledged ?? []) assert.equal(store.countKeys({ key: Buffer.from(key) }), 0);
   }
 });

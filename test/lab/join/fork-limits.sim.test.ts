@@ -154,7 +154,7 @@ class Fork {
 }
 
 episode(
-  "a newer member that starts late and wins an election stops the others, and can't serve",
+  "disk rollback: if the newer member starts late and is elected, the others stop and it cannot serve",
   function* (stage) {
     const fork = yield* Fork.begin(stage);
     const { newer, older } = fork;
@@ -174,7 +174,7 @@ episode(
   { isAuto: false },
 );
 
-episode("a newer member loses a write whose commit it hadn't recorded", function* (stage) {
+episode("disk rollback: the newer member loses a write whose commit it hadn't recorded", function* (stage) {
   const fork = yield* Fork.begin(stage);
   // Without one follower, the put commits only when the leader's own disk has it.
   const reconnect = stage.network.cut((from) => from === fork.older[0]?.name);
@@ -194,7 +194,7 @@ episode("a newer member loses a write whose commit it hadn't recorded", function
 });
 
 episode(
-  "a newer member loses its writes to the snapshot of a leader that has compacted its log",
+  "disk rollback: a snapshot from a leader with a compacted log overwrites the newer member's writes",
   function* (stage) {
     const fork = yield* Fork.begin(stage);
     yield* fork.writeNewer();
@@ -212,7 +212,7 @@ episode(
   { hasShortLogs: true },
 );
 
-episode("a newer member whose last term matches the leader's longer log is replaced as corrupt", function* (stage) {
+episode("disk rollback: a newer member whose last term matches the leader's is replaced as corrupt", function* (stage) {
   const fork = yield* Fork.begin(stage);
   const term = memberOn(fork.newer).raftTerm + TERMS_AHEAD;
   yield* fork.reachTerm(term);
@@ -236,7 +236,7 @@ episode("a newer member whose last term matches the leader's longer log is repla
 });
 
 for (const change of ["has moved", "was removed"] as const)
-  episode(`a newer member that ${change} is replaced, and --max-moved-aside deletes its files`, function* (stage) {
+  episode(`disk rollback: a newer member that ${change} is replaced, and its old files are pruned`, function* (stage) {
     const fork = yield* Fork.begin(stage);
     const { newer, newerId: id } = fork;
     yield* fork.writeNewer();
@@ -251,7 +251,7 @@ for (const change of ["has moved", "was removed"] as const)
     yield* fork.until("its former files are deleted", () => !fork.isMovedAside);
   });
 
-episode("a newer member serves its own data until it hears from the leader", function* (stage) {
+episode("disk rollback: the newer member serves its own data until it hears from the leader", function* (stage) {
   const fork = yield* Fork.begin(stage);
   yield* fork.writeNewer();
   yield* fork.restore();

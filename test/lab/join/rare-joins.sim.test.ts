@@ -21,7 +21,7 @@ async function reachExclusion(exclusion: JoinSituation, changes: Partial<JoinPla
 }
 
 // The snapshot of the volume is taken at once, and restored when the moved cluster has a leader.
-test("the operator empties a volume that is rolled back to before all members moved", () =>
+test("the simulated operator wipes a volume that is rolled back to before all addresses changed", () =>
   reachExclusion("excluded: a directory of another cluster or epoch", {
     incidents: [
       { atMs: 6000, kind: "an older volume" },
@@ -29,7 +29,7 @@ test("the operator empties a volume that is rolled back to before all members mo
     ],
   }));
 
-test("the operator restarts the others for a moved member that is its own only seed", () =>
+test("the simulated operator restarts the other members when the only initial peer changes its address", () =>
   reachExclusion("excluded: a moved member that is its own only seed", {
     sizes: [{ atMs: 0, hosts: 3, initialPeers: 1 }],
     faultsMs: 8000,

@@ -34,7 +34,7 @@ function* startAlone(stage: JoinStage, damage: Damage): Waiting {
 }
 
 for (const [file, damage] of Object.entries(DAMAGES)) {
-  episode(`a member with a damaged ${file} waits for its seeds, and may not refuse to start`, function* (stage) {
+  episode(`a member with a corrupt ${file} waits for its initial peers instead of exiting`, function* (stage) {
     yield* startAlone(stage, damage);
     const refuse = () => stage.refused(stage.machines[0] ?? assert.fail(), new ServerConfigError("damaged"));
     assert.throws(refuse, /refuses to start: damaged/);
@@ -43,7 +43,7 @@ for (const [file, damage] of Object.entries(DAMAGES)) {
   });
 
   episode(
-    `a member with a damaged ${file} needs the operator if it is its own only seed`,
+    `a member with a corrupt ${file} needs manual intervention if it is the only initial peer`,
     function* (stage) {
       yield* startAlone(stage, damage);
       assert.equal(stage.counts["excluded: a damaged member that is its own only seed"], 1);
@@ -52,7 +52,7 @@ for (const [file, damage] of Object.entries(DAMAGES)) {
   );
 }
 
-episode("a member whose files have lost their identity needs the operator", function* (stage) {
+episode("a member whose identity file is missing needs manual intervention", function* (stage) {
   yield* startAlone(stage, (machine) => {
     machine.directory = machine.directory.without("identity");
   });

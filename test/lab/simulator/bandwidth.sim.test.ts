@@ -33,12 +33,12 @@ function ruleBrokenBy(transport: TransportKind): string | undefined {
   return runScenario({ seed: "1", settings, liveness: true, decisions: [] }).violation?.rule;
 }
 
-test("a full link deposes a leader that treats its streams as datagrams, and no other", () => {
+test("a saturated link deposes the leader with the datagram transport, but not with the stream transport", () => {
   assert.equal(ruleBrokenBy("datagram"), "R21 a full link deposes no leader");
   assert.equal(ruleBrokenBy("stream"), undefined);
 });
 
-test("most seeds of members run the server's transport", () => {
+test("most seeds of the members simulation use the stream transport, as the server does", () => {
   const seeds = Array.from({ length: 500 }, (_, at) => drawSettings(`${at + 1}`, { system: "members" }));
   const share = seeds.filter(({ raft }) => raft.transport === "stream").length / seeds.length;
   assert.ok(share > 0.85 && share < 0.95, `${share} of the seeds have streams`);
@@ -52,7 +52,7 @@ test("a seed with limited bandwidth replays from its scenario file", () => {
   assert.equal(runScenario(parseScenarioFile(text, "file").scenario).traceHash, report.traceHash);
 });
 
-test("a leader that sends entries again while a stream holds them is found", async () => {
+test("the simulator detects a leader that resends entries that are still buffered in a stream", async () => {
   const find = "  progress.ticksSinceOvertaking = 0;\n";
   const replace = `${find}  progress.nextIndex = progress.matchIndex + 1;\n`;
   const patches = [{ file: "src/raft/stream-transport.ts", find, replace }];

@@ -24,7 +24,7 @@ function run(decisions: readonly Decision[], { connections = true } = {}) {
   return { coverage, answered, returns };
 }
 
-test("a held answer arrives at its release, after the retries and the change of leader that it missed", () => {
+test("a held ReadIndex response is delivered on release, even after retries and a leader change", () => {
   const { returns, coverage } = run([
     { at: 1000, type: "hold", node: "a2", message: "ReadIndexResponse" },
     { at: 1001, type: "operation", client: "c1", node: "a2", request: { kind: "get", key: 1 } },
@@ -35,7 +35,7 @@ test("a held answer arrives at its release, after the retries and the change of 
   assert.equal(coverage["answers held across a request and a change of leader"], 1);
 });
 
-test("followers commit ahead of the leader's stalled disk, and the leader answers once its own write is done", () => {
+test("followers commit while the leader's disk is stalled, and the leader responds after its own write", () => {
   const { returns, coverage } = run([
     { at: 1000, type: "stall", node: "a1", steps: ["sync"], ms: 300 },
     { at: 1001, type: "operation", client: "c1", node: "a1", request: PUT },
@@ -44,7 +44,7 @@ test("followers commit ahead of the leader's stalled disk, and the leader answer
   assert.equal(coverage["commits ahead of a leader's stalled disk"], 1);
 });
 
-test("a member that is down refuses a connection, and the write goes to the next; without connections it times out", () => {
+test("a write to a crashed member fails over if connections are simulated, and otherwise times out", () => {
   const decisions: readonly Decision[] = [
     { at: 1000, type: "crash", node: "a2", downMs: 10_000 },
     { at: 1001, type: "operation", client: "c1", node: "a2", request: PUT },

@@ -13,7 +13,7 @@ function documentedRules(): string[] {
   return Array.from(reference.matchAll(/^\| (?!rule \|)(.+?) \|/gm), ([, name = ""]) => name);
 }
 
-test("no two families declare the same name", () => {
+test("simulator rule names are unique across rule families", () => {
   assert.deepEqual(declared, [...new Set(declared)]);
 });
 
@@ -21,7 +21,7 @@ test("the manual's tables list exactly the declared rules", () => {
   assert.deepEqual(documentedRules().toSorted(), declared.toSorted());
 });
 
-test("the manual defines every exclusion of joining", () => {
+test("the manual documents every case that the join simulation excludes from its checks", () => {
   const names = Object.keys(noJoinCounts()).flatMap((name) => name.match(/^excluded: (.+)/)?.[1] ?? []);
   assert.ok(names.length > 0);
   assert.deepEqual(

@@ -13,13 +13,13 @@ async function search(task: ExhaustiveTask): Promise<ExhaustiveResult> {
   return result;
 }
 
-test("no order of an election, a second one and all their messages breaks a rule", async () => {
+test("exhaustive search finds no violation in any interleaving of two elections", async () => {
   const { violation, states } = await search({ patches: [], bounds: { timeouts: 2, proposals: 0, crashes: 0 } });
   assert.equal(violation, undefined);
   assert.ok(states > 30_000, `${states} states`);
 });
 
-test("nor does any order with a command and a crash", async () => {
+test("exhaustive search finds no violation with one election, one proposal and one crash", async () => {
   const { violation } = await search({ patches: [], bounds: { timeouts: 1, proposals: 1, crashes: 1 } });
   assert.equal(violation, undefined);
 });
@@ -29,7 +29,7 @@ for (const [name, rule, bounds] of [
   ["votes-not-cleared", "R1 election safety", { timeouts: 2, proposals: 0, crashes: 0 }],
   ["entry-cache-not-truncated", "R5 log matching", { timeouts: 2, proposals: 1, crashes: 1 }],
 ] as const) {
-  test(`${name} is found, with the steps that show it`, async () => {
+  test(`exhaustive search finds the injected bug ${name} and reports its steps`, async () => {
     const bug = plantedBugs.find((each) => each.name === name);
     assert.ok(bug !== undefined);
     const { violation, path } = await search({ patches: bug.patches, bounds });

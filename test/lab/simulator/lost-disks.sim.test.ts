@@ -36,14 +36,14 @@ const ISOLATED: Decision[] = [
   { at: 1100, type: "partition", cut: [] },
 ];
 
-test("a disk stays while a configuration that needs it is in flight", () => {
+test("the simulator does not wipe a disk that an in-flight configuration needs for its quorum", () => {
   for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 1020 }), 0);
 });
 
-test("a disk stays while a configuration that needs it may have survived a crash", () => {
+test("the simulator does not wipe a disk needed by a configuration that may have survived a crash", () => {
   for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 1020 }, ISOLATED), 0);
 });
 
-test("a disk is lost once a later leader has overruled that configuration", () => {
+test("the simulator wipes a disk once a later leader has superseded the configuration that needed it", () => {
   for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 5000 }, ISOLATED.slice(0, 1)), 1);
 });

@@ -44,13 +44,13 @@ const LOCKS = scenarioWith([
   { kind: "lease-keep-alive", lease: 2 },
 ]);
 
-test("the model agrees on locks, and on a lease that is granted again with a longer TTL", () => {
+test("the reference model agrees with the members on locks, and on a lease regranted with a longer TTL", () => {
   const { violation, coverage } = runScenario(LOCKS);
   assert.equal(violation, undefined);
   assert.equal(coverage["lease granted"], 2);
 });
 
-test("the model refuses writes under the alarm NOSPACE, as the members do", () => {
+test("the reference model rejects writes during a NOSPACE alarm, as the members do", () => {
   const scenario = scenarioWith(
     [
       { kind: "lease-grant", lease: 1, ttlSeconds: 2 },
@@ -67,7 +67,7 @@ test("the model refuses writes under the alarm NOSPACE, as the members do", () =
   assert.equal(coverage["lease granted"], 1);
 });
 
-test("calls survive a scenario file, and replay to the same run", () => {
+test("API calls round-trip through a scenario file and replay identically", () => {
   for (const seed of ["1", "2", "3", "4", "5", "6"]) {
     const drawn = simulateSeed(seed, { system: "members", record: true });
     const scenario = scenarioOf(drawn);
@@ -82,18 +82,19 @@ test("calls survive a scenario file, and replay to the same run", () => {
   }
 });
 
-test("a run without the model refuses calls", () => {
+test("a scenario with API calls is rejected if the reference model is disabled", () => {
   const { violation } = runScenarioWithoutModel(scenarioWith([{ kind: "call", call: { type: "lease-list" } }]));
   assert.match(violation?.rule ?? "", /calls need the model/);
 });
 
-test("the model doesn't change a run", () => {
+test("enabling the reference model does not change a run", () => {
   assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
 });
 
-// The leader may not say "not found" before a quorum has confirmed it. Meanwhile it applies the grant. The put arrives
-// in that same turn and occupies the disk, so the waiting request renews the lease only in a later turn.
-test("a renewal that arrives before its lease's grant extends the lease in a later turn", () => {
+// The leader may not respond "not found" before a quorum has confirmed its leadership. Meanwhile it applies the grant.
+// The put arrives in the same event loop iteration and occupies the disk, so the pending request renews the lease only
+// in a later iteration.
+test("the model accepts a lease renewal that arrives before the grant and is applied later", () => {
   const calm = scenarioWith([]);
   const { violation, coverage } = runScenario({
     ...calm,

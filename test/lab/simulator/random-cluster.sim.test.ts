@@ -25,7 +25,7 @@ for (const { system, expected, count } of [
 ] as const) {
   const replayOf = (each: string) => `replay: keelson simulate --system ${system} --seed ${each}`;
 
-  test(`${system}: a cluster keeps every rule under random faults, and recovers when they end`, async () => {
+  test(`${system}: a cluster maintains all invariants under random faults, and recovers afterwards`, async () => {
     let coverage: Coverage = {};
     let runs = 0;
     const run = (each: string): void => {
@@ -50,11 +50,11 @@ for (const { system, expected, count } of [
     console.log(`${runs} seeds; what happened in them:\n${lines.join("\n")}`);
     if (!isWholeDefault) return;
     const { "operations answered": answered = 0, "operations begun": begun = 0 } = coverage;
-    // In long campaigns, members answer 83 %. The mean of a hundred seeds varies by a few points.
-    assert.ok(answered >= 0.75 * begun, `only ${answered} of ${begun} operations got an answer`);
+    // Over many seeds, members respond to 83 % of the operations. The mean of 100 seeds varies by a few points.
+    assert.ok(answered >= 0.75 * begun, `only ${answered} of ${begun} operations got a response`);
   });
 
-  test(`${system}: one seed is one execution`, () => {
+  test(`${system}: the same seed always produces the same execution`, () => {
     for (const each of seed === undefined ? ["1", "2", "3"] : [seed]) {
       const first = simulateSeed(each, { system });
       assert.ok(first.events > 1000, "a run has many events");

@@ -118,7 +118,7 @@ function restartAll(cluster: Cluster): void {
   cluster.awaitLeader();
 }
 
-test(`whatever passes validation applies alike on all members, in any state (${replay})`, () => {
+test(`every valid command applies identically on all members, in any state (${replay})`, () => {
   const property = fc.property(fc.array(signedCommand, { minLength: 1, maxLength: 80, size: "max" }), (commands) => {
     const cluster = started();
     const follower = followerOf(cluster);

@@ -19,7 +19,7 @@ export function appliedThoughRefused({ calls, log }: RunEvidence): readonly stri
     const call = calls.get(mark);
     if (call?.outcome === undefined || (call.outcome.type === "answered" && writes(call))) return [];
     const answer = call.outcome.type === "refused" ? `"${call.outcome.message}"` : "a failed comparison";
-    return [`${callText(call)} ended with ${answer}, and was applied at revision ${revision}`];
+    return [`${callText(call)} ended with ${answer}, but was applied at revision ${revision}`];
   });
 }
 
@@ -28,9 +28,9 @@ export function lostWrites({ calls, log }: RunEvidence): readonly string[] {
   return [...calls.values()].filter(writes).flatMap((call) => {
     if (call.outcome?.type !== "answered") return [];
     const [applied] = revisions.get(call.mark) ?? [];
-    if (applied === undefined) return [`${callText(call)} was acknowledged, and isn't in the history`];
+    if (applied === undefined) return [`${callText(call)} was acknowledged, but isn't in the history`];
     const { revision = applied } = call.outcome;
-    return revision === applied ? [] : [`${callText(call)} reported revision ${revision}, and is at ${applied}`];
+    return revision === applied ? [] : [`${callText(call)} reported revision ${revision}, but committed at ${applied}`];
   });
 }
 

@@ -27,16 +27,16 @@ export function lateFailures({ failures }: RunEvidence): readonly string[] {
 
 function findMistake(call: FailedCall): string | undefined {
   const { kind, isIndeterminate } = call;
-  if (kind === "read" && isIndeterminate) return "as a write of unknown outcome, although it only reads";
+  if (kind === "read" && isIndeterminate) return "reported as indeterminate, although it only reads";
   const name = findEnding(call);
   if (name === undefined || (call.code === "unknown" && DROPS_CODES.test(call.path))) return undefined;
   const { code, outcome } = ENDINGS[name];
   if (call.code !== code) return `with the code ${call.code} instead of ${code}`;
-  // An idempotent write may be refused after an attempt of unknown outcome.
-  if (kind === "write" && outcome === "not applied" && isIndeterminate) return "as unknown, although it was refused";
-  // The error may be that of a sign-in, after which the write wasn't sent.
+  // An idempotent write may be rejected after an attempt of unknown outcome.
+  if (kind === "write" && outcome === "not applied" && isIndeterminate) return "reported as indeterminate, although it was rejected";
+  // The error may come from authentication, in which case the write was never sent.
   if (kind === "read" || call.signsIn) return undefined;
-  return outcome === "unknown" && !isIndeterminate ? "as not applied, although its outcome is unknown" : undefined;
+  return outcome === "unknown" && !isIndeterminate ? "reported as not applied, although its outcome is unknown" : undefined;
 }
 
 function failureText({ path, message, at }: FailedCall): string {

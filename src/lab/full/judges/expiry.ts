@@ -49,10 +49,10 @@ export function earlyExpiries(evidence: RunEvidence): readonly string[] {
   const { seenAt, clockErrorMs } = evidence;
   return changesOf(evidence).flatMap(({ key, revision, before, cause }) => {
     if (cause !== "expiry" || before === undefined) return [];
-    if (before.earliestEnd === Number.POSITIVE_INFINITY) return [`the permanent ${key} ended at revision ${revision}`];
+    if (before.earliestEnd === Number.POSITIVE_INFINITY) return [`the permanent key ${key} expired at revision ${revision}`];
     const earlyMs = before.earliestEnd - (seenAt.get(revision) ?? Number.POSITIVE_INFINITY);
     return earlyMs > clockErrorMs.ahead + ROUNDING_MS
-      ? [`${key} ended ${secondsText(earlyMs)} before its deadline`]
+      ? [`${key} expired ${secondsText(earlyMs)} before its deadline`]
       : [];
   });
 }
@@ -71,15 +71,15 @@ function mistakeOf(write: ExpiringWrite, changes: readonly Change[], evidence: R
   const { outcome } = write;
   const [{ before, after, revision } = {}, again] = changes;
   if (again !== undefined) return `was applied at revisions ${revision} and ${again.revision}`;
-  if (after === undefined) return typeof outcome === "object" ? "was answered, and isn't in the history" : undefined;
-  if (outcome === "refused") return `was refused, and applied at revision ${revision}`;
+  if (after === undefined) return typeof outcome === "object" ? "was acknowledged, but isn't in the history" : undefined;
+  if (outcome === "refused") return `was rejected, but applied at revision ${revision}`;
   const isPermanent = after.earliestEnd === Number.POSITIVE_INFINITY;
   if (isPermanent !== (after.lease === 0n)) return `left its key ${isPermanent ? "with" : "without"} a lease`;
   if (write.keepsDeadline && before !== undefined && before.lease !== after.lease) return "replaced the key's lease";
   if (outcome === undefined) return undefined;
   const { value = after.value, lease = after.lease, expiresAt } = outcome;
   if (value !== after.value || lease !== after.lease)
-    return `reported ${value} with lease ${lease}, and wrote ${after.value} with lease ${after.lease}`;
+    return `reported ${value} with lease ${lease}, but wrote ${after.value} with lease ${after.lease}`;
   if (expiresAt === undefined || (isPermanent && expiresAt === Number.POSITIVE_INFINITY)) return undefined;
   // The member measures the remaining TTL before sending the response, and never reports a negative TTL.
   const { ahead, behind } = evidence.clockErrorMs;

@@ -167,7 +167,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
     [/received v1 without/, (evidence) => watch(evidence, [[FIRST]], { borrowed: new Map([["v1", 20]]) })],
     [/to write bob\//, (evidence) => call(evidence, "v1", { access: { area: "bob/", type: "write" } })],
     [
-      /m4 answered a get of bob/,
+      /m4 served a get for bob/,
       ({ trespasses }) => trespasses.push({ caller: "bob", action: "a get", member: "m4", at: 1 }),
     ],
   ],
@@ -182,7 +182,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   ],
   "an acknowledged write is applied": [
     [/v5 .* isn't in the history/, (evidence) => call(evidence, "v5", { outcome: answered(60, 4) })],
-    [/reported revision 3, and is at 2/, (evidence) => call(evidence, "v1", { outcome: answered(10, 3) })],
+    [/reported revision 3, but committed at 2/, (evidence) => call(evidence, "v1", { outcome: answered(10, 3) })],
   ],
   "a read shows its revision": [
     [/key 0 is undefined, should be .*'v2'/, read({ kvs: [] })],
@@ -203,8 +203,8 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   ],
   "a write with a TTL does what it reports": [
     [/no call explains that ttl became 10/, expire({ put: { value: "20", outcome: undefined } })],
-    [/was answered, and isn't in the history/, expire({ increment: { delta: 2 } })],
-    [/was refused, and applied/, expire({ put: { outcome: "refused" } })],
+    [/was acknowledged, but isn't in the history/, expire({ increment: { delta: 2 } })],
+    [/was rejected, but applied/, expire({ put: { outcome: "refused" } })],
     [/left its key without a lease/, expire({ leases: [0n, 0n] })],
     [/left its key with a lease/, expire({ put: { ttlSeconds: undefined } })],
     [/replaced the key's lease/, expire({ leases: [1n, 2n] })],
@@ -213,9 +213,9 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
     [/reported the deadline 3.300 s/, expire({ increment: { outcome: { at: 1300, expiresAt: 3300 } } })],
   ],
   "a key lasts until its deadline": [
-    [/ttl ended 0.100 s before/, expire({ endAt: 2900 })],
+    [/ttl expired 0.100 s before/, expire({ endAt: 2900 })],
     [
-      /the permanent ttl ended/,
+      /the permanent key ttl expired/,
       expire({ put: { ttlSeconds: undefined }, increment: { outcome: undefined }, leases: [0n, 0n] }),
     ],
   ],
@@ -251,7 +251,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
       (evidence) => watch(evidence, [], { startRevision: undefined, readyAt: 15, progress: 3 }),
     ],
     [/event 0 should be missing/, (evidence) => watch(evidence, [[FIRST]], { query: { ...AREA, without: "puts" } })],
-    [/revision 2 came in parts/, (evidence) => watch(evidence, [[FIRST], [FIRST]])],
+    [/revision 2 was split across responses/, (evidence) => watch(evidence, [[FIRST], [FIRST]])],
   ],
   "only a compaction ends a watch": [
     [/compaction at 4; at most 3/, (evidence) => watch(evidence, [], { compactRevision: 4 })],
@@ -272,22 +272,22 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   ],
   "an error has its code and class": [
     [/its outcome is unknown/, ({ failures }) => failures.push({ ...LOST_PUT, isIndeterminate: false })],
-    [/it was refused/, ({ failures }) => failures.push({ ...LOST_PUT, message: "etcdserver: no leader" })],
+    [/it was rejected/, ({ failures }) => failures.push({ ...LOST_PUT, message: "etcdserver: no leader" })],
     [/it only reads/, ({ failures }) => failures.push({ ...LOST_PUT, kind: "read" })],
     [/internal instead of unavailable/, ({ failures }) => failures.push({ ...LOST_PUT, code: "internal" })],
   ],
   "a call fails by its deadline": [[/after 2.000 s/, ({ failures }) => failures.push({ ...LOST_PUT, at: 2000 })]],
   "only the holder writes under a lock": [
-    [/leased\/lock\/b@5 had it/, ({ log }) => log.push(put(8, "fenced", "leased/lock/a@4"))],
+    [/leased\/lock\/b@5 held it/, ({ log }) => log.push(put(8, "fenced", "leased/lock/a@4"))],
   ],
   "a lease lasts until it is reported lost": [[/gone 100 ms before/, ({ seenAt }) => seenAt.set(7, 300)]],
 };
 
-test("sound evidence breaks no rule", () => {
+test("the client checkers accept valid evidence", () => {
   assert.equal(judgeEvidence(soundEvidence()), undefined);
 });
 
-test("a key may end within its window, or beyond it by as much as a jump of a clock explains", () => {
+test("the TTL checkers accept expiry within the deadline window, or within the allowed clock error", () => {
   for (const [expiry, clockErrorMs] of [
     [{}, {}],
     [{ endAt: 2900 }, { ahead: 100 }],
@@ -301,7 +301,7 @@ test("a key may end within its window, or beyond it by as much as a jump of a cl
 });
 
 for (const rule of CLIENT_RULES) {
-  test(`a mistake breaks the rule: ${rule}`, () => {
+  test(`the checker detects violations of the rule: ${rule}`, () => {
     for (const [detail, plant] of MISTAKES[rule]) {
       const evidence = soundEvidence();
       plant(evidence);

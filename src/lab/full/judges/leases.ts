@@ -23,7 +23,7 @@ export function earlyDeletions(
   const deletedAt = new Map(deletions.map(({ key, revision }) => [key, seenAt.get(revision)]));
   return keys.flatMap(({ key, lastsUntil, expiredAt = Number.POSITIVE_INFINITY }) => {
     const earlyMs = lastsUntil - Math.min(deletedAt.get(key) ?? Number.POSITIVE_INFINITY, expiredAt);
-    return earlyMs > 0 ? [`${key} was gone ${earlyMs.toFixed(0)} ms before its lease could run out`] : [];
+    return earlyMs > 0 ? [`${key} was gone ${earlyMs.toFixed(0)} ms before its lease could expire`] : [];
   });
 }
 
@@ -52,7 +52,7 @@ export function writesWithoutLock(
     }
     if (key !== guardedKey || type !== "put") continue;
     const oldest = [...queue].map((entry) => entry.join("@"))[0] ?? "no one";
-    if (value !== oldest) found.push(`${value} wrote under the lock at revision ${revision}, ${oldest} had it`);
+    if (value !== oldest) found.push(`${value} wrote under the lock at revision ${revision}, but ${oldest} held it`);
   }
   return found;
 }

@@ -37,7 +37,7 @@ export function servedWithoutPermission({
     ),
     ...overheard,
     ...trespasses.map(
-      ({ caller, action, member, at }) => `${member} answered ${action} of ${caller} at ${secondsText(at)}`,
+      ({ caller, action, member, at }) => `${member} served ${action} for ${caller} at ${secondsText(at)}`,
     ),
   ];
 }

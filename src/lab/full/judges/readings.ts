@@ -46,7 +46,7 @@ function faultOf(reading: RangeReading, histories: KeyHistories, newest: number)
     return `as ${inspected(reading.kvs)}, which no revision from ${notBefore} ${end} has`;
   }
   if (revision < notBefore) return `at revision ${revision}, after revision ${notBefore} was known`;
-  if (revision > newest) return `at revision ${revision}, and the history ends at ${newest}`;
+  if (revision > newest) return `at revision ${revision}, but the history ends at ${newest}`;
   const difference = differenceAt(revision);
   return difference && `at revision ${revision}: ${difference}`;
 }

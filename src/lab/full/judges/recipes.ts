@@ -41,8 +41,8 @@ export function wrongJobRuns({ jobs, log }: RunEvidence): readonly string[] {
     const runs = sumOf(calls.map((call) => call.runs));
     const isUndisturbed = calls.every((call) => call.isUndisturbed);
     if (runs > 1 && (isUndisturbed || calls[0]?.mode === "skip")) return [`the job ${key} ran ${runs} times`];
-    if (stored.has(key)) return runs === 0 && isUndisturbed ? [`the job ${key} is recorded, and never ran`] : [];
-    return calls.some(({ owesRecord }) => owesRecord) ? [`the job ${key} has finished, and isn't recorded`] : [];
+    if (stored.has(key)) return runs === 0 && isUndisturbed ? [`the job ${key} is recorded, but never ran`] : [];
+    return calls.some(({ owesRecord }) => owesRecord) ? [`the job ${key} has finished, but isn't recorded`] : [];
   });
 }
 

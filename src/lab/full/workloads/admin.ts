@@ -57,12 +57,12 @@ async function tourUsers({ stage, client, name }: Tour): Promise<void> {
   const lease = await client.grantLease(LONG_TTL_SECONDS);
   const { header } = await client.put(name, "leased", { lease });
   await first.get(name);
-  await requireRefusal(stage, "the revocation of another's lease", () => first.revokeLease(lease), "permission denied");
+  await requireRefusal(stage, "the revocation of another user's lease", () => first.revokeLease(lease), "permission denied");
   await requireRefusal(stage, "a compaction by a reader", () => first.compact(1), "permission denied");
   // A member authorizes a renewal from its local state. Without faults, the same member has just served the get.
   const renew = () => renewLease(first.connection, lease.id, { timeoutMs: first.connection.requestTimeoutMs });
-  if (stage.plan.isCalm) await requireRefusal(stage, "the renewal of another's lease", renew, "permission denied");
-  await requireRefusal(stage, "a put with the permission to read", () => first.put(name, ""), "permission denied");
+  if (stage.plan.isCalm) await requireRefusal(stage, "the renewal of another user's lease", renew, "permission denied");
+  await requireRefusal(stage, "a put with read-only permission", () => first.put(name, ""), "permission denied");
   await auth.changePassword(name, "second");
   await requireRefusal(stage, "a get with an old password", () => first.get(name), "wrong password");
   await using watcher = second.watch(name, { startRevision: header.revision + 1 });
@@ -84,7 +84,7 @@ async function tourUsers({ stage, client, name }: Tour): Promise<void> {
   await auth.removeRole(name);
   stage.predict("the roles of a user whose role was removed", await auth.user(name), { roles: [] });
   await auth.removeUser(name);
-  await requireRefusal(stage, "a get of a removed user", () => second.get(name), "wrong password");
+  await requireRefusal(stage, "a get by a removed user", () => second.get(name), "wrong password");
   await requireRefusal(stage, "the removal of root", () => auth.removeUser("root"), "root is needed");
   stage.predict(
     "whether a removed user or role is listed",
@@ -122,7 +122,7 @@ async function tourLeases(tour: Tour): Promise<void> {
   stage.predict("whether a lease is listed", (await client.leases()).includes(id), true);
   await client.revokeLease(id);
   stage.predict("the key of a revoked lease", await client.getKey(name), undefined);
-  stage.predict("the time of a revoked lease", (await client.leaseTime(id)).ttlSeconds, -1);
+  stage.predict("the remaining TTL of a revoked lease", (await client.leaseTime(id)).ttlSeconds, -1);
 }
 
 /** Tests the Lock service. A second contender must not acquire the lock before the first starts to unlock. */

@@ -44,7 +44,7 @@ async function activateAndProbe(stage: RunStage, client: Client, memberID: bigin
   const refusals = await Promise.all(
     [client.get(KEY), client.delete(KEY)].map((call) => stage.isRefused(call, refusal)),
   );
-  stage.predict("whether a get and a deletion are refused under an alarm", refusals, [isCorrupt, isCorrupt]);
+  stage.predict("whether a get and a deletion are rejected during an alarm", refusals, [isCorrupt, isCorrupt]);
 }
 
 /** Never resolves, because an activation of unknown outcome may be applied at any later time. */

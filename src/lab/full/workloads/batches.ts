@@ -64,7 +64,7 @@ async function putReadAndDelete(actor: Actor, prefix: string, { keys, bytes }: t
   await stage.unlessFailed(recordedGet(actor, page, { revision: header.revision }), ...refusals);
   const deletion = await client.delete(prefix, { prefix: true, prevKv: true });
   const { revision } = deletion.header;
-  stage.predict(`the number of keys deleted of ${prefix}`, deletion.deleted, keys);
+  stage.predict(`the number of keys deleted under ${prefix}`, deletion.deleted, keys);
   noteKeys(stage, { reader, query, revision: revision - 1 }, deletion.prevKvs);
   noteKeys(stage, { reader, query, revision }, []);
   stage.counts["batches deleted"]++;

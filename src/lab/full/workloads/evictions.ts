@@ -27,7 +27,7 @@ export async function evictOnce(actor: Actor): Promise<void> {
   await stage.unlessFailed(holder[Symbol.asyncDispose]());
   const successor = await waiting;
   if (successor === undefined) return;
-  stage.predict("whether an evicted waiter gets its turn", successor.revision === evicted?.createRevision, false);
+  stage.predict("whether an evicted waiter becomes the holder", successor.revision === evicted?.createRevision, false);
   await stage.unlessFailed(successor[Symbol.asyncDispose]());
 }
 

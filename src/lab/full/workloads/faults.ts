@@ -110,7 +110,7 @@ async function strandRequests(round: Round): Promise<void> {
   const member = random.pick([...run.members, run.leader ?? random.pick(run.members)]);
   stage.start(`the watcher at ${member} until ${round.endsAt}`, () => watchAt(stage, member));
   const begun = Promise.withResolvers<void>();
-  stage.start(`the volleys at ${member} until ${round.endsAt}`, () => sendVolleys(stage, member, begun.resolve));
+  stage.start(`the request bursts at ${member} until ${round.endsAt}`, () => sendVolleys(stage, member, begun.resolve));
   await Promise.race([begun.promise, run.sleep(AIM_MS_MAX)]);
   await run.sleep((0.5 + random.float()) * PENDING_MS);
   const ms = remainingMs(round) - drawMs(round, remainingMs(round) / 3);

@@ -239,7 +239,7 @@ async function sendInvalid(request: Request): Promise<Answer> {
   const [refusal, send] = random.pick(INVALID_REQUESTS);
   request.expected.push(refusal);
   await send(request);
-  stage.predict(`the ending of the invalid request ${request.mark}`, "an answer", refusal);
+  stage.predict(`the result of the invalid request ${request.mark}`, "success", refusal);
   return { revision: undefined };
 }
 
@@ -253,7 +253,7 @@ async function compareAndPut({ actor, client, area, key, mark, signal, does }: R
     .txn({ when: drawn.map(({ comparison }) => comparison), do: branch, otherwise: branch })
     .commit({ signal });
   const [read] = responses;
-  if (read?.type !== "get") throw new Error(`${mark} got the responses of other operations`);
+  if (read?.type !== "get") throw new Error(`the responses of transaction ${mark} do not match its operations`);
   noteRange(stage, { reader, query: { key: area, prefix: true }, revision: header.revision - 1 }, read);
   const allHold = drawn.every(({ holds }) => holds(read.kvs));
   stage.predict(`the comparisons of ${mark}`, succeeded, allHold);
@@ -292,7 +292,7 @@ async function move({ actor, client, key, other, mark, signal, does }: Request):
   const [deletion, inner] = responses;
   const read = inner?.type === "txn" ? inner.responses[1] : undefined;
   if (deletion?.type !== "delete" || read?.type !== "get")
-    throw new Error(`${mark} got the responses of other operations`);
+    throw new Error(`the responses of transaction ${mark} do not match its operations`);
   const { stage, name: reader } = actor;
   noteKeys(stage, { reader, query: { key: other }, revision: revision - 1, count: deletion.deleted }, deletion.prevKvs);
   noteRange(stage, { reader, query: { key }, revision }, read);

@@ -157,7 +157,7 @@ export async function observeOnce({ stage, app, name, client }: Actor): Promise<
       stage.served(name, stage.run.nowMs);
       stage.counts["leaders observed"]++;
     }
-    throw new Error(`the iteration of ${name} has ended by itself`);
+    throw new Error(`the iteration of ${name} ended unexpectedly`);
   };
   await stage.unlessFailed(follow());
 }

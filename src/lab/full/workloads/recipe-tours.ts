@@ -31,7 +31,7 @@ const DEFAULT_SECONDS = { lock: 60, elect: 15, keep: 86_400 };
 const TTL_SECONDS_MIN = 2;
 /** The time from a deadline until its key is gone, and from a cancellation until its cleanup. */
 const GRACE_MS = 700;
-const MISTAKE = new Error("the mistake of a program's own function");
+const MISTAKE = new Error("deliberate error thrown by the application's callback");
 
 export async function tourRecipeOnce(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
@@ -113,7 +113,7 @@ async function tourCancelledWait(tour: Tour): Promise<void> {
     () => client.campaign(key, "", options).then((leadership) => leadership.resign()),
   ]);
   const ending = await wait().catch((error: unknown) => (error instanceof RpcError ? Promise.reject(error) : error));
-  expect("the ending of a cancelled wait", ending, signal.reason);
+  expect("the result of a cancelled wait", ending, signal.reason);
   await stage.run.sleep(GRACE_MS / 2);
   expect("the queue after a cancelled wait", await keysUnder(client, key), [lock.key]);
 }
@@ -184,7 +184,7 @@ async function tourOnce(tour: Tour): Promise<void> {
   expect("the TTL of the job's key", granted, keptSeconds);
   if (keptSeconds > 2 || !stage.plan.isCalm) return;
   await stage.run.sleep(keptSeconds * 1000 + GRACE_MS);
-  expect("a run after the key's end", await run(false), "returned");
+  expect("a run after the key expired", await run(false), "returned");
 }
 
 /** A lease outlives its TTL while it is renewed, and only then. */
@@ -222,7 +222,7 @@ async function expectContender(
 
 async function expectEnded({ client, expect }: Tour, name: string, lease: bigint | undefined): Promise<void> {
   expect("the keys that are left", await keysUnder(client, name), []);
-  if (lease !== undefined) expect("the time of the ended lease", (await client.leaseTime(lease)).ttlSeconds, -1);
+  if (lease !== undefined) expect("the remaining TTL of the removed lease", (await client.leaseTime(lease)).ttlSeconds, -1);
 }
 
 async function keysUnder(client: Client, name: string): Promise<readonly string[]> {

@@ -81,7 +81,7 @@ export async function trespassByRpcs(stage: RunStage, member: string): Promise<v
     .slice(0, RPCS_TRIED)
     .map(async ({ method }) => {
       const outcome = await sendEmpty(client, method).then(
-        () => "an answer",
+        () => "success",
         (error: RpcError) => (["unavailable", "deadline-exceeded"].includes(error.code) ? undefined : error.message),
       );
       if (outcome === undefined) return; // the leader may still change

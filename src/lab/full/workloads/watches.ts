@@ -133,7 +133,7 @@ export async function follow(
         stage.predict("whether a watcher asked for progress", options.progressNotify, true);
       else if (await isDone(change.events)) return;
     }
-    if (signal?.aborted !== true) throw new Error(`the iteration of ${actor.name} has ended by itself`);
+    if (signal?.aborted !== true) throw new Error(`the iteration of ${actor.name} ended unexpectedly`);
   } catch (error) {
     if (needsLoan && error instanceof RpcError && error.code === "permission-denied") return;
     if (!(error instanceof CompactedError) || error instanceof RestoredError) throw error;

@@ -32,14 +32,14 @@ const directory = temporaryDirectory();
 for (const system of ["core", "members"] as const) {
   const draw = (seed: string) => simulateSeed(seed, { system, record: true });
 
-  test(`${system}: a run that is replayed from its decisions is the run that was drawn`, () => {
+  test(`${system}: replaying the recorded decisions reproduces the original run`, () => {
     for (const seed of seeds) {
       const drawn = draw(seed);
       assert.equal(runScenario(scenarioOf(drawn)).traceHash, drawn.traceHash, `seed ${seed}; KEELSON_SEED=${seed}`);
     }
   });
 
-  test(`${system}: any part of the decisions is a run, always the same, and breaks no rule`, () => {
+  test(`${system}: any subset of the recorded decisions replays deterministically without a violation`, () => {
     for (const seed of seeds.slice(0, 4)) {
       const whole = scenarioOf(draw(seed));
       const prng = new Prng(`sublists of ${seed}`);
@@ -52,7 +52,7 @@ for (const system of ["core", "members"] as const) {
     }
   });
 
-  test(`${system}: a scenario file says the same as its scenario`, () => {
+  test(`${system}: a scenario round-trips through its file format`, () => {
     const scenario = scenarioOf(draw(String(firstSeed)));
     const expect = { oracle: "ghost", rule: "R9 own-term commit" } as const;
     const text = formatScenarioFile({ scenario, expect }, { keelson: "0.1.0", remarks: ["one", "two"] });
@@ -63,7 +63,7 @@ for (const system of ["core", "members"] as const) {
   });
 }
 
-test("a planted bug is shrunk to a few decisions, and the file fails the same way", async () => {
+test("the failure of an injected bug shrinks to a few decisions, and the saved scenario reproduces it", async () => {
   const { patches } = plantedBug("vote-not-reloaded");
   // A failure that needs an exact order of messages keeps dozens of decisions, but most failures don't.
   let failures = 0;
@@ -74,7 +74,7 @@ test("a planted bug is shrunk to a few decisions, and the file fails the same wa
     const { scenario } = parseScenarioFile(fileOf(shrunk.scenario), "shrunk.scenario");
     assert.deepEqual(await withPatches(patches, scenario), shrunk.violation, `seed ${seed}`);
     assert.equal(runScenario(scenario).violation, undefined, `without the bug, seed ${seed} passes`);
-    assert.ok(scenario.decisions.length < shrunk.recorded, `seed ${seed} has lost no decision`);
+    assert.ok(scenario.decisions.length < shrunk.recorded, `seed ${seed} was not shrunk`);
     assert.ok(++failures <= 6, "six failures in a row were not shrunk to 10 decisions");
     return shrunk.complete && scenario.decisions.length <= 10;
   });
@@ -94,7 +94,7 @@ for (const name of kept) {
   });
 }
 
-test("keelson replay tells what happens, and says by its exit status whether that was expected", () => {
+test("keelson replay prints the events, and its exit status says whether the outcome was expected", () => {
   const scenario: Scenario = {
     seed: "1",
     liveness: true,
@@ -118,7 +118,7 @@ test("keelson replay tells what happens, and says by its exit status whether tha
   assert.equal(replay("--quiet", passes, fails).status, 1);
 });
 
-test("a malformed file is one line and exit status 2", () => {
+test("keelson replay reports a malformed file in one line and exits with status 2", () => {
   const wrong: readonly (readonly [string, RegExp])[] = [
     ["{", /is not JSON/],
     ['{"format":"keelson-scenario","version":2,"seed":"1","expect":"passes"}', /version: must be 1/],
@@ -134,7 +134,7 @@ test("a malformed file is one line and exit status 2", () => {
   }
 });
 
-test("keelson shrink wants a seed that fails, and without one leaves the output file alone", () => {
+test("keelson shrink rejects a passing seed and leaves the output file unchanged", () => {
   const output = path.join(directory, "none.scenario");
   writeFileSync(output, "an earlier scenario");
   const { status, stderr } = spawnSync(PROGRAM, ["shrink", "--seed", String(firstSeed), "-o", output], {
@@ -147,7 +147,7 @@ test("keelson shrink wants a seed that fails, and without one leaves the output 
 
 function plantedBug(name: string): { readonly patches: readonly Patch[] } {
   const bug = plantedBugs.find((each) => each.name === name);
-  assert.ok(bug !== undefined, `no planted bug is called ${name}`);
+  assert.ok(bug !== undefined, `no injected bug is called ${name}`);
   return bug;
 }
 

@@ -42,7 +42,7 @@ function hunt(): ShrinkNews {
     let step = steps.next();
     while (step.done !== true && cpuMs() - began < limitMs) step = steps.next();
     const last = step.value;
-    if (last === undefined) throw new Error(`seed ${seed} fails when it is drawn and passes when it is replayed`);
+    if (last === undefined) throw new Error(`seed ${seed} fails, but passes when its recorded decisions are replayed`);
     const { best: scenario, violation, replays } = last;
     const recorded = report.decisions?.length ?? 0;
     const complete = step.done === true;
