@@ -1,12 +1,12 @@
-// The checks of everything that a test passes to `keelson/testing`. Many tests are JavaScript, and a misspelled fault
-// must not pass as a calm run.
+// Validates the arguments that a test passes to `keelson/testing`. Many tests are plain JavaScript, and a test with a
+// misspelled fault must not pass by running without faults.
 import { inspect } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 import { FAULT_KINDS } from "../lab/engine/index.ts";
 import type { CompleteSimulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
 import { CHAOS_KINDS } from "./chaos/chaos.ts";
 
-/** A step that the body has begun and must wait for. */
+/** An operation that the test body has started and must await. */
 interface Unfinished {
   readonly complaint: string;
 }
@@ -21,7 +21,7 @@ export function checkSimulateArguments(options: SimulationOptions, body: unknown
   check(typeof body === "function", "the body of simulate", "a function", body);
 }
 
-/** The seed in the value of KEELSON_SEED. Undefined: the variable is unset or empty. */
+/** Parses the value of KEELSON_SEED. Returns undefined if the variable is unset or empty. */
 export function seedToReplay(text: string | undefined): number | undefined {
   if (text === undefined || text === "") return undefined;
   check(/^\d+$/.test(text) && Number.isSafeInteger(Number(text)), "KEELSON_SEED", "an integer from 0", text);
@@ -29,8 +29,8 @@ export function seedToReplay(text: string | undefined): number | undefined {
 }
 
 /**
- * Runs a body with a checked simulation. A body that lacks an `await` ends before its faults have begun, and
- * must not pass.
+ * Runs a test body with argument validation. Throws if the body returns before its faults have started, which indicates
+ * a missing `await`.
  */
 export async function runChecked(
   run: CompleteSimulation,

@@ -1,5 +1,5 @@
-// Stack frames, and the lines of the program in them. They come from a stack's text, to which test runners apply their
-// source maps.
+// Finds the application's source locations in stack traces. It parses the stack's text, because test runners apply
+// their source maps to that text.
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -23,7 +23,7 @@ export function placeOf(frame: string): string {
   return frame.replace(frame.endsWith(")") ? /^.*? \(|\)$/g : /^\s*at (async )?/, "");
 }
 
-/** The path of a frame's file. Undefined: it has none, or is Node's. */
+/** Returns the path of a frame's file, or undefined if the frame has no file or belongs to Node.js. */
 export function fileOf(frame: string): string | undefined {
   const file = /^(.+):\d+:\d+$/.exec(placeOf(frame))?.[1];
   if (file === undefined || file.startsWith("node:")) return undefined;

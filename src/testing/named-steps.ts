@@ -1,44 +1,47 @@
-// The steps that concern what an error names: a key, an id or a number.
+// Selects the steps that relate to a key, ID or number in an error message.
 //
-// Problem: "sessions/7 exists after its logout" names a key with hundreds of steps. The deletion may be far from the
-// end, because an app revived the key, and all apps kept writing it.
+// The error "sessions/7 exists after its logout" may name a key with hundreds of steps. The last few are not enough:
+// the deletion may be much earlier, if one app recreated the key and all apps kept writing to it.
 //
-// Idea: keep the last write, the last one that overwrote another unseen, the last one that failed, and the last of each
-// app and method. Each comes with the write after it, and with the reads before both.
+// The selection therefore keeps the last write, the last write that overwrote an unseen write, the last failed write,
+// and the last write of each app and method. Each comes with the next write, and with the reads that preceded both.
 import type { Access, Step } from "./calls/step.ts";
 
 export interface Named {
-  /** The most telling first. */
+  /** Sorted by relevance, highest first. */
   readonly steps: readonly Step[];
-  /** Set if they have only a number or a short word in common with the error, which may be a coincidence. */
+  /** A warning, set if the steps share only a number or a short word with the error, which may be a coincidence. */
   readonly caveat: string | undefined;
 }
 
-/** More steps than this are thinned out. */
+/** The maximum number of selected steps. */
 const NAMED_MAX = 10;
-/** The keys or ids of one error that share these steps. */
+/** The maximum number of keys or IDs to follow. They share the NAMED_MAX steps. */
 const SUBJECTS_MAX = 2;
-/** A number that more steps mention doesn't point at any of them. */
+/** A number that appears in more steps than this is too common to identify any of them. */
 const NUMBER_MENTIONS_MAX = 8;
 /** Shorter numbers are mostly counts. */
 const ID_DIGITS_MIN = 3;
-/** Shorter words are mostly those of the sentence. */
+/** Shorter words are usually part of the sentence rather than keys. */
 const WORD_LETTERS_MIN = 4;
 /** The results of writes that had no effect. */
 const UNCHANGED = /^(a condition failed|deleted 0|skipped)$/;
-/** The numbers that are the report's own words: counts of keys, and options. */
+/** Matches numbers that the report itself adds to a step, such as key counts and options. */
 const OWN_NUMBERS = /\bdeleted \d+$|\b\d+ (keys|leases|more)\b| \(\w+( [\d.]+)?(, \w+( [\d.]+)?)*\) →/g;
 
-/** The steps that mention a key or a word, and their meaning for it. */
+/** The steps that mention a key or word, and predicates that classify steps as reads or writes of it. */
 interface Subject {
   readonly mentions: readonly Step[];
   readonly caveat?: string;
-  /** Also reads of a range around the key. */
+  /** Includes range reads that cover the key. */
   isRead(step: Step): boolean;
   isWrite(step: Step): boolean;
 }
 
-/** The most specific name decides: a key such as "jobs/7", an id, a key that is a plain word, and then a number. */
+/**
+ * Selects steps by the most specific name in the message: a key such as "jobs/7", then an ID, then a key that is a
+ * plain word, and finally a number.
+ */
 export function namedSteps(steps: readonly Step[], message: string): Named | undefined {
   const keys = longestFirst(keysOf(steps)).filter((key) => /\p{L}/u.test(key) && standsIn(key, message));
   const processes = new Set(steps.map(({ process }) => process));
@@ -63,7 +66,7 @@ export function wordsOf(message: string): readonly string[] {
   return message.match(/\w([\w/.:-]*\w)?/g) ?? [];
 }
 
-/** The keys that calls have used one by one, and the names of locks. */
+/** Returns the keys that were accessed individually, and the names of locks. */
 function keysOf(steps: readonly Step[]): Set<string> {
   return new Set(
     steps.flatMap(({ accesses = [], lock }) => [
@@ -81,7 +84,7 @@ function isNumber(word: string): boolean {
   return /^[\d.]+$/.test(word);
 }
 
-/** Only a whole key counts: "jobs/7" stands neither in "jobs/70" nor in "jobs/7/owner". */
+/** Whether the message contains the whole key. "jobs/7" matches neither "jobs/70" nor "jobs/7/owner". */
 function standsIn(key: string, message: string): boolean {
   return message.includes(key) && new RegExp(`(?<![\\w-]|\\w[./:])${escaped(key)}(?![\\w-]|[./:]\\w)`).test(message);
 }
@@ -101,7 +104,7 @@ function subjectOfKey(steps: readonly Step[], key: string): Subject {
     has(step, "write") ||
     step.accesses?.some((access) => access.key === key && access.rangeEnd === "") === true;
   const mentions = steps.filter(isMention);
-  // The body's reads only find the damage.
+  // Reads by the test body only detect the problem, and cannot have caused it.
   const causes = mentions.filter((step) => step.process !== "test" || isWrite(step));
   return {
     mentions: causes.length > 0 ? causes : mentions,
@@ -110,7 +113,7 @@ function subjectOfKey(steps: readonly Step[], key: string): Subject {
   };
 }
 
-/** The key "a" stands in "a job ran twice". */
+/** Adds a caveat for a short, unquoted key, which may match by accident, as "a" does in "a job ran twice". */
 function subjectOfPlainKey(
   steps: readonly Step[],
   { key, message }: { readonly key: string; readonly message: string },
@@ -155,7 +158,9 @@ function covers({ key: from, rangeEnd }: Access, key: string): boolean {
   return rangeEnd === "" ? key === from : key >= from && (rangeEnd === "\0" || key < rangeEnd);
 }
 
-/** Whether a step without requests may change something. Nothing tells which methods of a service only read. */
+/**
+ * Whether a step without key accesses may change state. Any service method may, since read-only methods are unmarked.
+ */
 function changesElsewhere({ kind, method = "", text }: Step): boolean {
   return kind === "acquire" || method.includes(".") || (method === "fetch" && !text.startsWith("GET "));
 }
@@ -188,7 +193,9 @@ function thinned(steps: readonly Step[], subject: Subject, countMax: number): re
   return [...kept];
 }
 
-/** The place of the last write of each process and method. A rare method tells more than a loop, so it comes first. */
+/**
+ * Returns the index of the last write of each process and method. Rare methods are more informative, and come first.
+ */
 function lastOfEachKind(writes: readonly Step[]): number[] {
   const places = new Map(writes.map(({ process, method }, at) => [`${process} ${method}`, at]));
   const byMethod = Map.groupBy(writes, ({ method }) => method);
@@ -196,7 +203,7 @@ function lastOfEachKind(writes: readonly Step[]): number[] {
   return [...places.values()].sort((one, other) => countAt(one) - countAt(other) || other - one);
 }
 
-/** For each write: the last read of its process since that one's previous write. */
+/** Maps each write to the last read that the same process made since its previous write. */
 function readsBefore(steps: readonly Step[], { mentions, isRead, isWrite }: Subject): Map<Step, Step> {
   const writes = new Set(mentions.filter(isWrite));
   const latest = new Map<string, Step>();
@@ -213,7 +220,7 @@ function readsBefore(steps: readonly Step[], { mentions, isRead, isWrite }: Subj
   return reads;
 }
 
-/** Whether `write` rests on a read that may have missed the write before it. */
+/** Whether `write` is based on a read that may have missed the preceding write. */
 function overwrites(write: Step, read: Step | undefined, before: Step | undefined): boolean {
   if (read === undefined || before === undefined || before.process === write.process) return false;
   return read.atMs < (before.endMs ?? Number.POSITIVE_INFINITY);

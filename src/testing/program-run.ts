@@ -1,4 +1,4 @@
-// One run of a test: the engine's cluster, with the parts that make a user's program a simulated one.
+// Runs a test once: starts the simulated cluster, and installs the hooks that run the user's application inside it.
 import { syncBuiltinESMExports } from "node:module";
 import { assert } from "../base/index.ts";
 import type { Client } from "../client/index.ts";
@@ -40,12 +40,12 @@ export interface Test {
 
 /** Everything that determines a run. */
 export interface Plan extends ChaosPlan, Pick<SeedOptions, "skippedFaults"> {
-  /** Selects other delays and random numbers than the seed's own, which are those of 0. */
+  /** Varies the delays and random numbers of a seed. The default, 0, is the seed's original run. */
   readonly variation?: number;
 }
 
 export interface Observers extends Pick<SeedOptions, "trace" | "replay"> {
-  /** Also fail at real work that isn't network I/O. That slows a run down. */
+  /** Whether to detect all unsimulated work, not only network I/O. This slows the run down. */
   readonly isGuarded?: boolean;
 }
 
@@ -54,7 +54,7 @@ export interface Outcome extends SeedResult, Pick<CallLog, "sites">, Pick<Chaos,
   readonly steps: readonly Step[];
   readonly aimed: AimedFaults;
   readonly hasChaos: boolean;
-  /** A compaction has taken history that the body wanted to read. */
+  /** Whether an injected compaction may have removed history that the test body reads. */
   readonly lacksHistory: boolean;
 }
 
@@ -108,7 +108,8 @@ class ProgramRun implements CompleteSimulation {
     if (trace !== undefined) traceOutput(patches, this.#run);
     syncBuiltinESMExports();
     if (isGuarded) stack.use(guardAgainstRealWork());
-    // A handler of SIGTERM may run in no guarded seed. It may also set the exit status, which is the test's.
+    // SIGTERM handlers may never run in a guarded seed, so guard them here. Also restore the test's exit code, which a
+    // handler may set.
     this.#apps.onFirstStop = () => {
       const { exitCode } = process;
       stack.defer(() => {

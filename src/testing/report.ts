@@ -1,4 +1,4 @@
-// The words of `simulate`: the errors with which it rejects, and its notes.
+// Formats the failure reports and notes of `simulate`.
 import path from "node:path";
 import { printableLines, shellWords } from "../base/index.ts";
 import { errorText } from "../lab/engine/index.ts";
@@ -11,7 +11,7 @@ interface Failed {
   /** The run with all faults of the seed. */
   readonly first: Outcome;
   readonly shrunk: Outcome;
-  /** Undefined: no trace was written. */
+  /** Undefined if no trace was written. */
   readonly traceFile: string | undefined;
 }
 
@@ -57,7 +57,8 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
 }
 
 /**
- * A line for the step of each run. A call that began earlier may end differently as a result, so beginnings go first.
+ * Finds the earliest difference between two runs, and returns one line per run. A differing result counts from when the
+ * call returned, because a call that started later may have caused it.
  */
 export function firstDifference(first: Outcome, second: Outcome): readonly string[] | undefined {
   const beginning = (step?: Step): string => `${step?.atMs} ${step?.process} ${step?.text}`;
@@ -78,7 +79,9 @@ export function coverageNote(seeds: number, sites: readonly string[]): string {
   return [head, ...shortened(sites.map((site) => `  ${site}`)), ""].join("\n");
 }
 
-/** Keys and errors are the program's text, which must not control a terminal. The colors of a diff are dropped. */
+/**
+ * Escapes control characters, because keys and errors come from the application. Removes the colors of assertion diffs.
+ */
 function textOf(lines: readonly string[]): string {
   return printableLines(lines.join("\n")).replaceAll(/\\u001b\[[\d;]*m/g, "");
 }
@@ -111,7 +114,7 @@ export function traceAdvice(file: string): string {
   return `trace: npx keelson trace view ${commandLine([file])}`;
 }
 
-/** The command that runs the current test with one seed. Vitest and Jest don't tell the file, so they run all tests. */
+/** The command that runs the current test with one seed. Vitest and Jest don't expose the file, so all tests run. */
 export function commandForSeed(
   seed: number,
   started: Pick<NodeJS.Process, "env" | "argv" | "execArgv"> = process,

@@ -1,11 +1,11 @@
-// The first run of a seed, without the faults that a test's own body can't be expected to survive.
+// Runs a seed for the first time. If a fault breaks the test body itself, the seed runs again without that fault.
 import { warnOnce } from "../client/internal/index.ts";
 import { isSameFailure } from "../lab/engine/index.ts";
 import { RealWorkError } from "./guards/real-work.ts";
 import { type Observers, type Outcome, type Plan, runProgram, type Test } from "./program-run.ts";
 import { realWorkReport } from "./report.ts";
 
-/** A run with real work is neither repeated nor shrunk: it would differ each time. */
+/** Runs a plan once. Throws if the run did unsimulated work, because it could then be neither replayed nor shrunk. */
 export async function runOnce(test: Test, plan: Plan, observers?: Observers): Promise<Outcome> {
   const outcome = await runProgram(test, plan, observers);
   const error = outcome.failure?.error;
@@ -13,7 +13,7 @@ export async function runOnce(test: Test, plan: Plan, observers?: Observers): Pr
   return outcome;
 }
 
-/** The body is no target of faults. If one has hit it all the same, the seed runs again without that kind. */
+/** Runs a plan. Faults should affect only apps, so if one affects the test body, reruns the seed without that kind. */
 export async function runSparingBody(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
   const outcome = await runOnce(test, plan, observers);
   if (outcome.lacksHistory) {
@@ -33,7 +33,7 @@ export async function runSparingBody(test: Test, plan: Plan, observers: Observer
   return punctual;
 }
 
-/** Whether a test counts on the duration of `chaos`: it fails after a longer one even without faults. */
+/** Whether a test depends on the duration of `chaos`, so that a longer duration fails it even without faults. */
 async function failsByOverrun(test: Test, outcome: Outcome): Promise<boolean> {
   const { failure, hasOverrun, plan } = outcome;
   if (failure === undefined || !hasOverrun) return false;

@@ -1,17 +1,18 @@
-// The search for the simplest run that fails as a seed does.
+// Shrinks a failing seed by searching for a run with the same failure and fewer faults.
 import { isSameFailure, shrinkFaults } from "../lab/engine/index.ts";
 import type { Outcome, Plan } from "./program-run.ts";
 
 type Run = (plan: Plan) => Promise<Outcome>;
 
-/** The timings that are tried without faults, and with each single kind. */
+/** How many timing variations to try without faults, and with each single kind of fault. */
 const VARIATIONS = { calm: 6, perKind: 2 };
-/** The search ends after so many events in all runs. A limit in real time would make a replay differ. */
+/** The event budget for all shrinking runs. A real-time limit would make the result nondeterministic. */
 const EVENTS_MAX = 4_000_000;
 
 /**
- * Any fault moves all later events, so a plain race seems to need the fault that happened to line it up. Runs with
- * other timings and no fault therefore come first. If several faults remain, runs with a single kind may need fewer.
+ * Returns the simplest failing run found. Every fault shifts the timing of later events, so an ordinary race can appear
+ * to need whichever fault happened to trigger it. This therefore first tries other timings without faults. It then
+ * removes faults and, if several remain, tries runs with a single kind of fault.
  */
 export async function shrink(failed: Outcome, unlimited: Run): Promise<Outcome> {
   if (faultCountOf(failed) === 0) return failed;

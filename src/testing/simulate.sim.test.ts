@@ -1,4 +1,4 @@
-// `simulate`: its reports, its replay, and the input that it refuses.
+// Tests the reports, seed replay and argument validation of `simulate`.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";

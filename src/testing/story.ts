@@ -1,5 +1,5 @@
-// The few steps of a failed run that its report shows. Nothing here knows the program's rules, so they are a selection
-// and no proof: the steps that mention what the error names, and the faults with what followed from them.
+// Selects the steps of a failed run to show in its report: those that mention a name from the error message, and the
+// faults with their consequences. The application's invariants are unknown, so the selection is heuristic.
 import { isSlowCall, OPERATOR, type Step } from "./calls/step.ts";
 import { type Named, namedSteps, wordsOf } from "./named-steps.ts";
 
@@ -8,7 +8,7 @@ export interface Story {
   readonly steps: readonly Step[];
   /** Faults that have no visible connection with the error. */
   readonly otherFaults: readonly Step[];
-  /** Says that the steps are a guess, or that there are none. Undefined: they concern the error. */
+  /** A warning that the steps are a guess, or that none were found. Undefined if they clearly relate to the error. */
   readonly caveat: string | undefined;
 }
 
@@ -21,7 +21,7 @@ interface Run {
 }
 
 interface Choice extends Pick<Story, "caveat"> {
-  /** The most telling first. */
+  /** Sorted by relevance, highest first. */
   readonly chosen: readonly Step[];
 }
 
@@ -89,7 +89,7 @@ function withoutName({ steps, faults, last }: Run, message: string): Choice {
       chosen,
       caveat: `${NO_NAME} These steps may be unrelated: ${guesses.map(({ words }) => words).join("; ")}.`,
     };
-  // The steps of the process that threw need no excuse.
+  // The last steps of the process that threw are relevant, and need no caveat.
   return { chosen, caveat: last.length > 0 || steps.length === 0 ? undefined : `${NO_NAME} ${NO_STORY}` };
 }
 
@@ -119,7 +119,9 @@ function isDuring({ atMs, endMs = atMs }: Step, fault: Step, slackMs = 0): boole
   return endMs >= fault.atMs && atMs <= (fault.endMs ?? fault.atMs) + slackMs;
 }
 
-/** A fault of a member meets the calls that it slows down, and serializable reads. */
+/**
+ * Whether a fault may have affected a step. A fault in another process affects only slow calls and serializable reads.
+ */
 function meets(step: Step, fault: Step): boolean {
   if (step.process === fault.process)
     return isDuring({ ...step, endMs: (step.endMs ?? step.atMs) + AFTERMATH_MS }, fault, AFTERMATH_MS);
@@ -139,7 +141,7 @@ function consequences(steps: readonly Step[], fault: Step): Step[] {
     .slice(0, 2);
 }
 
-/** If the target held a lock: when it took it, and who took it next while the fault lasted. */
+/** If the fault's target held a lock, returns that acquisition, and the next acquisition if it was during the fault. */
 function lockChanges(steps: readonly Step[], fault: Step): Step[] {
   const last = steps.findLast(({ process, lock, atMs }) => process === fault.process && lock && atMs <= fault.atMs);
   if (last?.kind !== "acquire") return [];
@@ -147,7 +149,7 @@ function lockChanges(steps: readonly Step[], fault: Step): Step[] {
   return next && isDuring(next, fault) ? [last, next] : [last];
 }
 
-/** The call on whose result a step may rest: one of the same key, or of the same service. */
+/** Returns the preceding call if the step may depend on its result, because it used the same key or service. */
 function readBefore(steps: readonly Step[], step: Step): Step[] {
   const before = steps.findLast(
     ({ process, kind, atMs }) => process === step.process && kind === "call" && atMs < step.atMs,
@@ -157,7 +159,7 @@ function readBefore(steps: readonly Step[], step: Step): Step[] {
   return subjectOf(step) !== undefined && subjectOf(before) === subjectOf(step) ? [before] : [];
 }
 
-/** What the target did just before and after a fault, and what the others did meanwhile. */
+/** Returns the target's steps just before and after a fault, and the steps of other processes during the fault. */
 function surroundings(steps: readonly Step[], fault: Step): Step[] {
   const { target, atMs } = fault;
   const acts = steps.filter(

@@ -7,7 +7,9 @@ import { type Outcome, runProgram, type Test } from "./program-run.ts";
 import { commandForSeed } from "./report.ts";
 import { storyOf } from "./story.ts";
 
-/** Repeats a run, and returns the file's path. The hash in its name keeps the tests of one command apart. */
+/**
+ * Repeats a run with tracing, and returns the trace's path. The hash in the file name distinguishes different tests.
+ */
 export async function writeTrace(test: Test, { plan, hash }: Outcome): Promise<string> {
   const events: TraceEvent[] = [];
   const traced = await runProgram(test, plan, {

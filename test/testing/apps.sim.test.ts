@@ -1,4 +1,4 @@
-// Apps as processes: their own clients, exits and HTTP, and assertions that they would swallow.
+// Tests apps as simulated processes: their clients, exits and HTTP servers, and assertion errors that they catch.
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { createServer } from "node:http";

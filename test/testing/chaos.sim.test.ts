@@ -1,4 +1,5 @@
-// The faults that `chaos` aims at calls: each outcome really happens, and the body and reliable services are spared.
+// Tests the faults that `chaos` injects into calls. Every outcome must occur, and the test body and reliable services
+// must be unaffected.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, IndeterminateError, Lease } from "../../src/index.ts";
@@ -62,7 +63,7 @@ test("a list of kinds draws no other", () =>
     assert.ok(longestMs > 0 && longestMs < 250, `${longestMs} ms`);
   }));
 
-/** Returns the most apps that were inside a lock with the default TTL at once. */
+/** Returns the maximum number of apps that held a lock with the default TTL at the same time. */
 async function holdersOfLock(sim: ExtendedSimulation): Promise<number> {
   let [inside, most] = [0, 0];
   const work = async (client: Client) => {

@@ -1,5 +1,5 @@
-// The examples of keelson/testing: each mistake is found, and each correction passes. The README and the manual show
-// their code. KEELSON_RUNS=1000 runs more seeds of the corrections.
+// Tests the keelson/testing examples, which the README and the manual quote: each bug must be found, and each fixed
+// version must pass. Set KEELSON_RUNS=1000 to run the fixed versions with more seeds.
 import "./package-sources.ts";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -36,8 +36,8 @@ function outputIn(page: string): string {
 }
 
 /**
- * The lines of a report that every failure of the invoices has, each once, and without their numbers and results. The
- * seed, the times and the fault change with the random draws.
+ * Reduces a failure report of the invoices example to its distinct lines, without numbers and results. The seed, the
+ * times and the fault depend on random choices.
  */
 function outlineOf(report: string): string[] {
   const outline = report.split("\n").flatMap((line) => {

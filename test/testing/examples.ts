@@ -1,7 +1,7 @@
 // The programs in examples/testing, for their tests and the benchmark.
 import type { Simulation } from "../../src/testing/index.ts";
 
-/** The exports of each. */
+/** The exports of each example. */
 export interface Example {
   readonly mistaken: unknown;
   readonly corrected: unknown;

@@ -1,4 +1,4 @@
-// The guard of keelson/testing: real work in simulated code fails the seed with its line, and repeatable work doesn't.
+// Tests that keelson/testing fails a seed at unsimulated work and names the source line, but allows deterministic work.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { generateKeyPairSync, pbkdf2, pbkdf2Sync, randomBytes, randomInt, sign } from "node:crypto";

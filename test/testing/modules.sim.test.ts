@@ -1,4 +1,5 @@
-// The modules of apps: each life has its own, they are collected with it, and they behave as under Node's loader.
+// Tests the module loader for apps. Each app process gets its own modules, which are garbage-collected with it and
+// behave as they do under Node's loader.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";

@@ -6,7 +6,7 @@ import { simulate } from "../../src/testing/index.ts";
 import { failingSeeds, PROGRAMS, SEEDS_MAX } from "./programs.ts";
 
 const DEFAULT_SEEDS = 20;
-/** Two bugs show in only one seed of ten, so the default seeds may miss them after a change of the draws. */
+/** Two bugs appear in only one seed in ten, so the default seeds may miss them when the random choices change. */
 const MISSED_MAX = 3;
 
 const searches = new Map<string, Promise<IteratorResult<number, undefined>>>();

@@ -1,4 +1,4 @@
-// The steps that a report shows, and what it says when it has none.
+// Tests which steps a failure report shows, and its message when it finds none.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client } from "../../src/index.ts";
@@ -7,7 +7,7 @@ import { sleep } from "./programs/common.ts";
 
 type Main = (client: Client) => Promise<unknown>;
 
-/** The report of apps that run for 20 s beside a health check, after which the body throws `message`. */
+/** The report of apps that run for 20 s alongside a health check, after which the body throws `message`. */
 function reportOf(message: string, apps: Readonly<Record<string, Main>>): Promise<string> {
   const body = async (sim: Simulation): Promise<void> => {
     for (const [name, main] of Object.entries(apps)) sim.app(name, ({ client }) => main(client));

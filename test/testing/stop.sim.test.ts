@@ -1,4 +1,4 @@
-// The fault "stop": SIGTERM, the grace period, and the programs that were written before it existed.
+// Tests the "stop" fault: SIGTERM, the grace period, and compatibility with tests that predate this fault.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -24,7 +24,10 @@ async function run(body: Body, seed = 1): Promise<Outcome> {
   return outcome;
 }
 
-/** Stops an app without a supervisor for 3 s. Returns what it does from then on, with the tenths of seconds. */
+/**
+ * Stops an unsupervised app with a 3 s grace period. Returns its later steps, each prefixed with the time in tenths of
+ * a second.
+ */
 async function stopped(main: Main): Promise<string[]> {
   const { steps } = await run(async (sim) => {
     sim.app("w", main);

@@ -1,4 +1,4 @@
-// Reads of files, crypto and zlib in simulated code: they have Node's results, and end in virtual time.
+// Tests that file reads, crypto and zlib in simulated code return Node's results, and complete in virtual time.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import nodeCrypto from "node:crypto";

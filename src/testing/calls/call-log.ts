@@ -1,7 +1,7 @@
-// The calls of a program: their record, and the points in them at which a fault can strike.
+// Records the calls of the application under test, and reports the points at which a fault can be injected.
 //
-// One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease for as long as it is
-// held. AsyncLocalStorage tells to which call a request belongs.
+// One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease while the lock is held.
+// AsyncLocalStorage associates each request with its call.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { errorNameOf } from "../../client/internal/index.ts";
@@ -9,13 +9,16 @@ import { currentIncarnation, errorText, type Incarnation, type Wire } from "../.
 import { KeyLocks } from "./key-locks.ts";
 import type { Step } from "./step.ts";
 
-/** A moment of an app. */
+/** A point in an app's execution at which a fault can be injected. */
 export interface Point {
   readonly app: Incarnation;
-  /** "result": the app is about to receive a result or an event. "tick": time has passed, whatever the app does. */
+  /**
+   * "result" is just before the app receives a result or an event. "tick" is periodic, regardless of the app's
+   * activity.
+   */
   readonly phase: "request" | "result" | "tick";
   readonly call?: Step | undefined;
-  /** Of a request: its connection, and etcd's name of it if it goes to a member. */
+  /** For a request, its connection and, if it goes to a member, the name of the etcd RPC. */
   readonly wire?: Wire;
   readonly rpc?: string | undefined;
 }
@@ -40,16 +43,16 @@ export class CallLog {
   readonly steps: Step[] = [];
   /** The call sites of apps, and whether a fault was aimed at them. */
   readonly sites = new Map<string, boolean>();
-  /** The TTLs that the program has asked for. */
+  /** The TTLs that the application has requested. */
   readonly ttlsMs = new Set<number>();
-  /** Those of locks and renewed leases, whose loss the client reports and a program must handle. */
+  /** The TTLs of locks and renewed leases. The client reports their loss, and the application must handle it. */
   readonly renewedTtlsMs = new Set<number>();
   /** The locks and leaderships that are held, as far as their holders know. */
   readonly held = new Map<object, HeldLock>();
   readonly keyLocks = new KeyLocks();
   hasLocks = false;
   hasSerializableReads = false;
-  /** The body has read the history, or has failed to because it was compacted. */
+  /** Whether the test body has read key history, or has failed to read it because of a compaction. */
   bodyNeedsHistory = false;
   readonly #reached: (point: Point) => void;
 
@@ -57,7 +60,7 @@ export class CallLog {
     this.#reached = reached;
   }
 
-  /** The call that the calling code works for. */
+  /** The call in whose async context the current code runs. */
   get current(): Step | undefined {
     return currentCall.getStore();
   }
@@ -66,7 +69,7 @@ export class CallLog {
     return [...this.held.values()].filter(({ holder }) => holder === app);
   }
 
-  /** Records a step of a process, unless that has crashed. Its default site is that of the current call. */
+  /** Records a step, unless the process has crashed. The call site defaults to that of the current call. */
   add(process: Incarnation, fields: Omit<Step, "atMs" | "process">): Step {
     const step = { atMs: process.now(), process: process.name, site: this.current?.site, ...fields };
     if (!process.isDead) this.steps.push(step);
@@ -99,18 +102,21 @@ export class CallLog {
     return step;
   }
 
-  /** The requests of `act` belong to `call`. */
+  /** Runs `act`, and attributes its requests to `call`. */
   within<Result>(call: Step, act: () => Result): Result {
     return currentCall.run(call, act);
   }
 
-  /** The calling code is about to send a request. */
+  /** Reports that the current process is about to send a request. */
   sending(wire: Wire, rpc?: string): void {
     const app = currentIncarnation();
     if (app?.kind === "app") this.#reached({ app, phase: "request", call: this.current, wire, rpc });
   }
 
-  /** Resolves when the caller may have its result: now, after its pause, or never if it crashes. */
+  /**
+   * Reports that a result is about to be delivered. If a fault then pauses or crashes the caller, returns a promise
+   * that resolves after the pause, or never after a crash.
+   */
   returning(caller: Incarnation, call: Step): Promise<void> | undefined {
     if (caller.kind !== "app" || caller.isPaused) return undefined;
     this.#reached({ app: caller, phase: "result", call });

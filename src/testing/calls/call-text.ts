@@ -1,4 +1,4 @@
-// The arguments and results of calls, in a few words.
+// Formats the arguments and results of client calls for failure reports.
 import { inspect, types } from "node:util";
 import type { Client, Counter, KeyValue, Operation, TxnResult, WatchedChange } from "../../client/index.ts";
 
@@ -10,10 +10,10 @@ type Results = {
     : never;
 };
 type Stream = { [Name in keyof Results]: Results[Name] extends AsyncIterable<unknown> ? Name : never }[keyof Results];
-/** The methods without a line in a report. That of `txn` comes from its `commit`. */
+/** The methods that do not appear in reports. A `txn` is reported by its `commit`. */
 type Unreported = "txn" | "close" | typeof Symbol.asyncDispose;
 
-/** With these two types, a new method of the client doesn't compile without its words. */
+/** These two types cause a compile error if a new client method has no formatter. */
 type ResultTexts = { [Name in Exclude<keyof Results, Stream | Unreported>]: (result: Results[Name]) => string };
 type ItemTexts = { [Name in Stream]: (item: Results[Name] extends AsyncIterable<infer Item> ? Item : never) => string };
 
@@ -79,7 +79,7 @@ function changeText({ events }: WatchedChange): string {
 const valueOrNothing = (kv: KeyValue | undefined): string => (kv === undefined ? "nothing" : valueText(kv.value));
 export const okText = (): string => "ok";
 
-/** The client's methods that return a promise, each with the words for its result. */
+/** Result formatters for the client methods that return a promise. */
 export const RESULT_TEXTS = {
   put: okText,
   get: ({ kvs: [first], count }) => (count === 1 && first ? kvText(first) : `${count} keys`),
@@ -104,7 +104,7 @@ export const RESULT_TEXTS = {
   live: ({ size }) => `${size} keys`,
 } satisfies ResultTexts;
 
-/** The client's methods that return a stream, each with the words for an item. */
+/** Item formatters for the client methods that return a stream. */
 export const ITEM_TEXTS = { list: kvText, observe: kvText, history: changeText, watch: changeText } satisfies ItemTexts;
 
 export function txnResultText({ succeeded }: TxnResult): string {

@@ -1,5 +1,5 @@
-// The observation of the client's methods. Their prototypes are wrapped, so it covers subclasses, and clients that the
-// program creates itself. No wrapper changes a result or makes up an error.
+// Instruments the client's methods to record calls. It wraps the prototypes, so it also covers subclasses and clients
+// that the application creates. The wrappers never change a result or introduce an error.
 
 import { Client, Connection, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
 import { Txn } from "../../client/internal/index.ts";
@@ -22,7 +22,7 @@ import { keyText } from "./key-lock-requests.ts";
 import { observeRequests } from "./requests.ts";
 import type { Step } from "./step.ts";
 
-/** A call that the program makes, rather than the client itself. */
+/** A call made by the application, as opposed to an internal call of the client. */
 interface Invocation<Receiver> {
   readonly caller: Incarnation;
   readonly site: string | undefined;
@@ -32,7 +32,7 @@ interface Invocation<Receiver> {
   readonly invoke: () => any;
 }
 
-/** Enough to get past a helper library, such as one for retries. */
+/** Enough stack frames to reach the application's code through a helper such as a retry library. */
 const FRAMES_MAX = 6;
 
 export function observeClients(patches: Patches, log: CallLog, connections: Connections): void {
@@ -55,7 +55,7 @@ function intercept<Owner extends object>(
         const invoke = (): unknown => original.apply(this, args);
         const caller = currentIncarnation();
         if (caller === undefined) return invoke();
-        // Each frame costs time, and the first one usually decides.
+        // Capturing stack frames is slow, and the first frame is usually enough.
         const [first = ""] = framesBelow(intercepted, 1);
         const file = fileOf(first);
         if (file !== undefined && isOwnFile(file)) return invoke();
@@ -78,7 +78,7 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
       const call = callOf(method, invocation);
       if (call.isSerializable) log.hasSerializableReads = true;
       const [, duty] = args;
-      // `elect` ignores the error of a duty that has lost its lock.
+      // `elect` ignores errors from a callback that has lost its lock, but a failed assertion must still fail the test.
       if (method === "elect" && typeof duty === "function")
         args[1] = (turn: unknown) => failOnAssertion(() => duty(turn));
       const invoke = async (): Promise<never> => {
@@ -142,7 +142,9 @@ function observeItems<Item>(
   return items;
 }
 
-/** A live map turns the errors of its listeners into warnings. */
+/**
+ * Records the changes of a live map. Listeners are wrapped, because the map would turn failed assertions into warnings.
+ */
 function observeLive(log: CallLog, caller: Incarnation, map: Live<unknown>): void {
   const entryText = (key: string): string => `${valueText(key)} = ${valueText(map.get(key))}`;
   map.onChange((keys) => log.add(caller, { kind: "event", text: `sees ${listText(keys, entryText)}` }));
@@ -158,7 +160,7 @@ function observeLease(log: CallLog, holder: Incarnation, { id, lost, ttlSeconds 
   lost.addEventListener("abort", () => log.add(holder, { kind: "loss", text: "learns that it has lost its lease" }));
 }
 
-/** A counter with a TTL can serve as a lock, which belongs to the caller that counts 1. */
+/** A counter with a TTL can serve as a lock, held by the caller whose increment returns 1. */
 function observeIncrement(
   log: CallLog,
   { caller, args }: Invocation<Client>,
@@ -172,7 +174,7 @@ function observeIncrement(
   log.keyLocks.noteWrite(caller, write);
 }
 
-/** Locks and leaderships are followed wherever they come from, also inside `elect` and `once`. */
+/** Tracks all locks and leaderships, including those acquired inside `elect` and `once`. */
 function observeHandles(patches: Patches, log: CallLog): void {
   const acquiring = (original: (...args: unknown[]) => unknown) => async (connection: unknown, session: unknown) => {
     log.hasLocks = true;

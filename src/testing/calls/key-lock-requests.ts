@@ -8,7 +8,7 @@ import type { KeyLocks } from "./key-locks.ts";
 const { put, deleteRange, txn } = KV.method;
 const { leaseGrant, leaseRevoke } = Lease.method;
 
-/** Only a member may reject a deeply nested transaction. */
+/** Disables the decoder's depth limit, so that the member, not this observer, rejects a deeply nested transaction. */
 export const ANY_DEPTH = { recursionLimit: Number.POSITIVE_INFINITY };
 
 interface Exchange {

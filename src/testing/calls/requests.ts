@@ -1,5 +1,5 @@
-// What the requests of clients show: the TTLs of a program, and the keys of each call. Arguments wouldn't do: a call
-// such as `transaction` has neither among them.
+// Decodes client requests to find the application's TTLs and the keys of each call. Method arguments are not enough,
+// because those of a call such as `transaction` include neither.
 
 import { fromBinary } from "@bufbuild/protobuf";
 import { MessageReader } from "../../base/index.ts";
@@ -12,9 +12,9 @@ import type { Access } from "./step.ts";
 
 interface Contents {
   readonly accesses?: readonly Access[];
-  /** Absent or 0: no TTL. */
+  /** Undefined or 0 means no TTL. */
   readonly ttlsSeconds?: readonly (bigint | undefined)[];
-  /** Of a transaction: its operations if its conditions hold. */
+  /** For a transaction, the operations of its success branch. */
   readonly operations?: readonly Operation[];
 }
 

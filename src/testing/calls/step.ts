@@ -1,34 +1,34 @@
-// A run in the program's terms: the things that its processes did and met.
+// Steps describe a run at the application level: calls, events, lock changes, faults and errors.
 import type { ProgramStep } from "../../lab/trace/index.ts";
 
 export interface Step extends Pick<ProgramStep, "kind"> {
   readonly atMs: number;
   readonly process: string;
-  /** Continues the name of the process: `put "a" = "1"`, `crashes for 2.1 s`. */
+  /** The text that follows the process name in a report: `put "a" = "1"`, `crashes for 2.1 s`. */
   text: string;
   readonly site?: string | undefined;
   readonly lock?: string | undefined;
-  /** Of a call: its name, and its first argument in words. */
+  /** For a call, the method name and the formatted first argument. */
   readonly method?: string;
   readonly key?: string | undefined;
-  /** Of a call: it is a read that may be stale. */
+  /** Whether the call is a serializable read, which may be stale. */
   readonly isSerializable?: boolean;
-  /** Of a call of the client: the keys in its requests so far. */
+  /** For a client call, the keys that its requests have accessed so far. */
   accesses?: Access[];
-  /** Of a fault: the call that it was aimed at. */
+  /** For a fault, the call that it targeted. */
   readonly target?: Step | undefined;
-  /** Set when a call returns. A fault has its end from the start. */
+  /** Set when a call returns. For a fault, the end is set in advance. */
   endMs?: number;
   result?: string;
   isFailed?: boolean;
-  /** It has failed because the history was compacted. */
+  /** Whether the call failed because its revision was compacted. */
   isCompacted?: boolean;
 }
 
 export interface Access {
   readonly kind: "read" | "write";
   readonly key: string;
-  /** As in etcd. Empty: only `key`. "\0": all keys from there on. */
+  /** As in etcd, an empty string selects only `key`, and "\0" selects all keys from `key` onwards. */
   readonly rangeEnd: string;
 }
 

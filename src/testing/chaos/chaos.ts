@@ -1,7 +1,8 @@
-// `sim.chaos`: the engine's faults at random times, and those at the points of apps.
+// Implements `sim.chaos`. It injects two kinds of fault: timed faults, which the engine schedules at random times, and
+// aimed faults, which are injected at specific points in an app's calls.
 //
-// A fault at a point is identified by the app, the point's name, and how often the app has reached it. So shrinking can
-// repeat some of a run's faults without the others, although that changes all times.
+// An aimed fault is identified by the app, the name of the point, and how often the app has reached that point.
+// Shrinking can therefore replay a subset of the faults, even though omitting the others changes all timing.
 import { RpcError } from "../../client/index.ts";
 import { FAULT_KINDS, type Incarnation, type RunFault, type SeedRun } from "../../lab/engine/index.ts";
 import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
@@ -18,13 +19,16 @@ export type AimedFaults = ReadonlyMap<string, Drawn>;
 
 export interface ChaosPlan {
   readonly seed: number;
-  /** Only these strike. Default: the seed draws them. */
+  /** If set, only these aimed faults are injected. By default, they are chosen at random from the seed. */
   readonly aimed?: AimedFaults;
-  /** Limits the faults that are drawn at points. */
+  /** Restricts the aimed faults to one kind. */
   readonly onlyKind?: AnyKind;
   readonly withoutTimedFaults?: boolean;
   readonly withoutCompaction?: boolean;
-  /** An outage beyond the time of `chaos` is not drawn ("never"), or only makes `chaos` wait ("idle"). */
+  /**
+   * Restricts outages that would outlast the `chaos` call. With "never", none are chosen. With "idle", `chaos` waits as
+   * usual, but the outage is not injected.
+   */
   readonly overrun?: "never" | "idle";
 }
 
@@ -48,7 +52,7 @@ interface Period {
 }
 
 const TICK_MS = 500;
-/** The time that a compaction usually needs, with room to spare. */
+/** A generous estimate of how long a compaction takes. */
 const COMPACTION_MS = 100;
 
 export class Chaos {
@@ -65,9 +69,9 @@ export class Chaos {
   readonly #plan: ChaosPlan;
   readonly #open = new Set<Period>();
   readonly #visits = new Map<string, number>();
-  /** Until then an app gets no further fault, which would cut its outage short. */
+  /** An app gets no further aimed fault before this time, because that would cut its outage short. */
   readonly #sparedUntilMs = new WeakMap<Incarnation, number>();
-  /** The point at which a fault is beginning. */
+  /** The point at which a fault is currently being injected. */
   #point: Point | undefined;
   #operator: Incarnation | undefined;
 
@@ -133,7 +137,7 @@ export class Chaos {
     }
   }
 
-  /** The fault "stop". It is over when the app starts again. */
+  /** Injects the "stop" fault, which lasts until the app restarts. */
   stop(name: string, graceMs: number, { isListed = true } = {}): void {
     const app = this.#apps.named(name);
     const fault = this.#record(name, `gets SIGTERM, and has ${durationText(graceMs)} to exit`, graceMs);
@@ -175,7 +179,8 @@ export class Chaos {
         await client.compact(header.revision);
         this.#record(OPERATOR, "compacts the history", 0);
       } catch (error) {
-        if (!(error instanceof RpcError)) throw error; // another fault was in the way, or nothing has changed
+        // An RpcError means that another fault interfered, or that there was nothing to compact.
+        if (!(error instanceof RpcError)) throw error;
       } finally {
         client.close();
       }

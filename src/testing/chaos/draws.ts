@@ -1,12 +1,12 @@
-// The choice of faults at the points of apps, for one call of `chaos`.
+// Chooses the faults to inject into app calls during one call of `chaos`.
 //
-// Problem: a call lasts milliseconds, so faults at random times rarely meet one. A fixed chance per call would drown a
-// busy loop in faults, and still miss the call that is made once.
+// A call lasts only milliseconds, so faults at random times rarely hit one. A fixed probability per call would flood a
+// busy loop with faults, and still miss a call that is made only once.
 //
-// Idea: every call site gets about the same number of faults, however often it runs, and among those that fit it gets
-// the one that it has met least. Faults also hide each other: a crash clears the cache that a late response has
-// spoiled. So a seed uses only some kinds (swarm testing), and consecutive seeds take turns through them. No seed
-// depends on an earlier one, so each can be replayed alone.
+// Instead, every call site gets about the same number of faults, however often it runs, and gets the applicable fault
+// that it has seen least. Faults can also mask each other: a crash clears a cache that a late response has corrupted.
+// Each seed therefore enables only some kinds of fault (swarm testing), and consecutive seeds rotate through the kinds.
+// Seeds are independent, so each can be replayed alone.
 import type { Prng } from "../../base/index.ts";
 import { drawDuration, type Incarnation } from "../../lab/engine/index.ts";
 import type { CallLog, Point } from "../calls/call-log.ts";
@@ -15,7 +15,7 @@ import { type AnyKind, EFFECTS, type Effect, GRACE_MS } from "./effects.ts";
 export interface Drawn {
   readonly effect: Effect;
   readonly ms: number;
-  /** It may last beyond the time of `chaos`, which then waits for it. */
+  /** Whether the fault may outlast the duration of `chaos`, which then waits for it. */
   readonly mayOverrun: boolean;
 }
 
@@ -53,9 +53,12 @@ const CHANCE_MAX = 0.3;
 /** The time for a successor to act after a TTL has passed. */
 const BEYOND_TTL_MS = { from: 2000, to: 6000 };
 const OVERRUN_TTL_MS_MAX = 120_000;
-/** As shares of the time of `chaos`. At its very start, no TTL is known yet. */
+/** When the first outage may start, as fractions of the `chaos` duration. No TTL is known at the very start. */
 const FIRST_OUTAGE = { from: 0.03, within: 0.25 };
-/** In a program with locks, an outage does most harm when a holder acts on what it has read. Other points get few. */
+/**
+ * With locks, an outage is most harmful when a holder acts on data that it has read. Other points use these low
+ * probabilities.
+ */
 const OUTAGE_CHANCE = { holder: 0.15, bystander: 0.02 };
 
 export class Draws {
@@ -65,7 +68,7 @@ export class Draws {
   readonly #enabled: Set<AnyKind>;
   readonly #gapMs: number;
   readonly #visits = new Map<string, Visits>();
-  /** Outages follow each other. The next one may begin when so much time is left. */
+  /** Outages do not overlap. The next may start once the remaining time has dropped to this value. */
   #nextOutageLeftMs: number;
 
   constructor(random: Prng, log: CallLog, options: DrawOptions) {
@@ -82,7 +85,10 @@ export class Draws {
     this.#nextOutageLeftMs = options.ms * (1 - FIRST_OUTAGE.from - FIRST_OUTAGE.within * random.float());
   }
 
-  /** `name` is equal for the same point of all apps. `leftMs`: the rest of the time of `chaos`. */
+  /**
+   * Returns the fault to inject at a point, if any. `name` identifies the point across all apps, and `leftMs` is the
+   * remaining duration of `chaos`.
+   */
   at(point: Point, { name, leftMs }: { readonly name: string; readonly leftMs: number }): Drawn | undefined {
     const visits = this.#visits.get(name) ?? { count: 0, lastMs: point.app.now(), struck: new Map<Effect, number>() };
     this.#visits.set(name, visits);
@@ -105,7 +111,7 @@ export class Draws {
     return undefined;
   }
 
-  /** Beside the seed's own kinds, half of the seeds have those that the program invites. */
+  /** In addition to their own kinds, even seeds enable the kinds that the application looks vulnerable to. */
   #isEnabled(kind: AnyKind, { app }: Point, { count }: Visits): boolean {
     const { seed, kinds, mayStop } = this.#options;
     if (kind === "stop") return kinds.includes(kind) && (seed % 2 === 0 || this.#enabled.size === 0) && mayStop(app);
@@ -115,7 +121,7 @@ export class Draws {
     if (seed % 2 === 1 || !kinds.includes(kind)) return false;
     if (kind === "outage") return this.#log.keyLocks.releasedTtlsMs.size > 0 && !this.#enabled.has("crash");
     if (kind === "lag") return this.#log.hasSerializableReads;
-    // A call may never be made again.
+    // Inject on the first visit, because the call may never be made again.
     return count === 1 && (kind === "loss" || kind === "crash");
   }
 
@@ -149,7 +155,7 @@ export class Draws {
   #draw(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
     if (effect.kind === "outage") return this.#outage(effect, point, leftMs);
     if (effect.kind !== "stop") return this.#plain(effect);
-    // A program may count on its grace period, so the end of `chaos` never cuts that short.
+    // An application may rely on its full grace period, so stop it only if that period fits into the remaining time.
     const ms = Math.min(GRACE_MS, Math.floor(this.#options.ms / 2));
     return ms <= leftMs ? { effect, ms, mayOverrun: false } : undefined;
   }
@@ -173,7 +179,9 @@ export class Draws {
     return drawn;
   }
 
-  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. */
+  /**
+   * Returns an outage that outlasts one of the TTLs. It may prolong `chaos` only if the TTL exceeds half its duration.
+   */
   #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): Drawn | undefined {
     const { ms, mayOverrun } = this.#options;
     const isLong = (ttlMs: number): boolean =>

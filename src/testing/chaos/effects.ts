@@ -1,5 +1,5 @@
-// The faults that are aimed at apps: where each can strike, and what it does. All act on processes, links and members,
-// so every error that a program sees comes from the real client.
+// The faults that are aimed at apps: where each can be injected, and what it does. All of them act on processes, links
+// and members, so every error that the application sees comes from the real client.
 import type { SeedRun } from "../../lab/engine/index.ts";
 import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
 import type { Point } from "../calls/call-log.ts";
@@ -7,7 +7,7 @@ import type { Connections } from "../process/connections.ts";
 
 export type AnyKind = ChaosKind | "stop";
 
-/** The means of a fault at one point. */
+/** The context in which a fault is injected. */
 export interface Strike extends Point {
   readonly ms: number;
   readonly run: SeedRun;
@@ -22,24 +22,24 @@ export interface Strike extends Point {
 export interface Effect {
   readonly kind: AnyKind;
   readonly durationMs: { readonly from: number; readonly to: number };
-  /** Its duration follows a TTL of the program, if there is one. */
+  /** Whether the fault is extended beyond one of the application's TTLs, if it uses any. */
   readonly outlastsTtl?: boolean;
-  /** The share of its draws that count. Default: all. */
+  /** The probability that the fault is injected once chosen. Defaults to 1. */
   readonly weight?: number;
   fits(point: Point): boolean;
-  /** Continues the app's name. Absent: it consists of faults of processes, which have their own words. */
+  /** The report text that follows the app's name. Omitted for process faults, which are reported separately. */
   text?(call: string, duration: string): string;
   strike(strike: Strike): void;
 }
 
 const SHORT = { from: 50, to: 3000 };
 const LONG = { from: 3000, to: 15_000 };
-/** Up to more than the timeout of a call. */
+/** The longest delays exceed the request timeout. */
 const LATE = { from: 250, to: 12_000 };
-/** Long enough for a request to be written, and shorter than the client's patience with a silent member. */
+/** Long enough for a request to be written, but shorter than the client's timeout for an unresponsive member. */
 const RESET = { from: 20, to: 400 };
 
-/** The default of Docker. */
+/** The grace period after SIGTERM, which matches Docker's default. */
 export const GRACE_MS = 10_000;
 
 const always = (): boolean => true;

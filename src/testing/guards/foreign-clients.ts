@@ -1,5 +1,5 @@
-// The refusal of clients from outside the run. A client chooses its cluster in its constructor, so one that a module
-// created when the test imported it would dial its real endpoints.
+// Rejects calls on clients that were created outside the run. A client selects its cluster in its constructor, so a
+// client created while the test imported a module would connect to real endpoints.
 import { Connection } from "../../client/index.ts";
 import { environment } from "../../client/internal/index.ts";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";

@@ -1,5 +1,5 @@
-// The refusal of real network I/O in simulated code. Faults exist to reach rare paths, and such a path may send an
-// alert or a payment. So this guard runs in every seed, and acts before anything is sent.
+// Blocks real network I/O in simulated code. Faults trigger rare code paths, which might send a real alert or payment.
+// This guard therefore runs in every seed, and fails before anything is sent.
 import { ChildProcess } from "node:child_process";
 import dgram from "node:dgram";
 import dns from "node:dns";
@@ -11,7 +11,7 @@ import { refuseWork, USE_A_FAKE } from "./real-work.ts";
 
 interface Guard {
   readonly deed: string;
-  /** Default: the one for the library that makes the call. */
+  /** Defaults to the advice for the library that makes the call. */
   readonly remedy?: string;
   readonly isReal?: (receiver: never) => boolean;
 }
@@ -19,7 +19,7 @@ interface Guard {
 const SOCKET = "used a real socket";
 const LOOKUP = "looked up a real host";
 
-/** The first row that matches a frame of the call decides. */
+/** The first entry that matches a stack frame of the call supplies the advice. */
 const REMEDIES: readonly { readonly frame: RegExp; readonly remedy: string }[] = [
   {
     frame: /node_modules[\\/](etcd3|@grpc[\\/]grpc-js)[\\/]/,
@@ -72,7 +72,7 @@ export function refuseRealNetwork(patches: Patches): void {
   answerLocalhost(patches);
 }
 
-/** Refuses a socket. */
+/** Fails the seed because the caller used a real socket. */
 export function refuse(caller: Incarnation, frames: readonly string[], remedy: string): never {
   refuseWork(caller, { deed: SOCKET, remedy }, frames);
 }
@@ -88,7 +88,7 @@ export function usesRealNetwork(fetch: unknown, resource: unknown): boolean {
   return isNodes && dispatcher?.isMockActive !== true && /^\s*https?:/i.test(String(Object(resource).url ?? resource));
 }
 
-/** Fastify asks for it before it listens. */
+/** Resolves "localhost" without DNS, because Fastify looks it up before listening. */
 function answerLocalhost(patches: Patches): void {
   patches.wrap(dns, "lookup", (original) => (...args) => {
     const [host, options, done] = args;

@@ -1,11 +1,11 @@
-// The guard against real work in simulated code: writes to files, real timers, and random bytes that don't come from
-// the seed. thread-pool/pool-work.ts has the work that is simulated instead.
+// Detects real (unsimulated) work in simulated code: file writes, real timers, and random bytes that don't come from
+// the seed. thread-pool/pool-work.ts lists the work that is simulated instead.
 //
-// Such work ends at a virtual time that depends on the machine, so the seed can't repeat the run. Node creates an
-// asynchronous resource for it, usually within the call that starts it. The guard observes these resources and fails
-// the seed; it doesn't prevent the work, as real-network.ts does.
+// Real work completes at a virtual time that depends on the machine, which makes the seed unreproducible. Node creates
+// an async resource for such work, usually inside the call that starts it. The guard observes these resources and fails
+// the seed. Unlike real-network.ts, it does not prevent the work.
 //
-// Without a resource it sees nothing: synchronous I/O, and most native addons.
+// It cannot detect work without an async resource, such as synchronous I/O and most native addons.
 import { createHook } from "node:async_hooks";
 import * as timers from "node:timers/promises";
 import { currentIncarnation, type Incarnation } from "../../lab/engine/index.ts";
@@ -22,7 +22,7 @@ export interface Refusal {
 }
 
 interface RealWork extends Refusal {
-  /** Node's names of its resources. */
+  /** Matches the async resource types that indicate this work. */
   readonly types: RegExp;
   /** The resource doesn't count if one of Node's frames between it and the caller matches. */
   readonly except?: RegExp;
@@ -87,8 +87,8 @@ export function guardAgainstRealWork(isGuarded = (_: Incarnation): boolean => tr
   const hook = createHook({ init, destroy: (id) => void pending.delete(id), trackPromises: false }).enable();
 
   return {
-    // The end of the work resumes its caller. While the timers are still simulated, the caller stops at its next one.
-    // Afterwards it would run in real time, and its loop could keep the test's process alive.
+    // Wait for the real work, whose completion resumes its caller. While timers are still simulated, the caller stops
+    // at its next timer. Otherwise it would continue in real time, and could keep the test process alive.
     async [Symbol.asyncDispose]() {
       for (let ms = 0; pending.size > 0 && ms < SETTLE_MS_MAX; ms += SETTLE_POLL_MS) await realSleep(SETTLE_POLL_MS);
       hook.disable();

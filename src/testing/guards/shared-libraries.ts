@@ -1,21 +1,24 @@
-// Libraries that the test file imports, and that keep random bytes from one run to the next.
+// Handles libraries that the test file imports, and that keep random state between runs.
 //
-// nanoid has a pool of them, uuid's v7 a counter, and node-cron a table of its tasks by their random ids. Nothing can
-// reset such a library, and the repeated bytes of a repeated seed can even break it. So once a run has differed, the
-// shared libraries that drew bytes get real ones.
+// For example, nanoid has a pool of random bytes, uuid v7 has a counter, and node-cron indexes its tasks by random IDs.
+// Such a library cannot be reset, and can even break when a repeated seed gives it the same bytes again. Once a
+// repeated run has differed, these libraries therefore get real random bytes.
 import nodeCrypto from "node:crypto";
 import { currentIncarnation, outsideSimulation, type Patches } from "../../lab/engine/index.ts";
 import { fileOf, framesBelow, isOwnFile, packageOf } from "../frames.ts";
 
-/** For the whole process, as the libraries' state is. */
+/** This state is process-wide, like the state of the libraries themselves. */
 export const sharedLibraries = {
-  /** Those that have drawn random bytes in a run. */
+  /** The libraries that have requested random bytes during a run. */
   drawing: new Set<string>(),
-  /** Those that get real bytes. */
+  /** The libraries that get real random bytes instead of seeded bytes. */
   unseeded: new Set<string>(),
 };
 
-/** `isCopied`: whether the calling app has its own copy of a file. */
+/**
+ * Tracks the shared libraries that use random bytes. `isCopied` says whether the calling app has its own copy of a
+ * file.
+ */
 export function observeSharedLibraries(patches: Patches, isCopied: (file: string) => boolean): void {
   const observing = (original: (this: unknown, ...args: unknown[]) => unknown) =>
     function draw(this: unknown, ...args: unknown[]): unknown {

@@ -1,4 +1,4 @@
-// The translation of a module's file into a function, which evaluates a new copy of the module at each call.
+// Compiles a module's source file into a function, which evaluates a new copy of the module at each call.
 //
 // Only the module syntax is replaced, and every line keeps its number:
 //
@@ -13,14 +13,14 @@ import { ancestor } from "acorn-walk";
 import { NodeModule, realProcess } from "./node-module.ts";
 import { javaScriptOf } from "./typescript.ts";
 
-/** What the code of a module calls instead of its module syntax. */
+/** The runtime interface that replaces `import()`, `export` and `import.meta` in compiled code. */
 export interface ModuleHost {
   import(specifier: unknown): Promise<unknown>;
   export?(getters: Record<string, () => unknown>): void;
   readonly meta?: object;
 }
 
-/** An import or a re-export. Each pair has the name here and the name there; "*" is the whole namespace. */
+/** An import or re-export. Each pair is [local name, name in the source module], where "*" is the whole namespace. */
 export interface Dependency {
   readonly specifier: string;
   readonly imports: readonly (readonly [string, string])[];
@@ -48,7 +48,10 @@ interface Edit {
 const HOST = "$keelsonModule";
 const DEFAULT = "$keelsonDefault";
 
-/** Throws SyntaxError if the file is neither JavaScript, JSON nor TypeScript, and NoCompilerError. */
+/**
+ * Compiles a JavaScript, JSON or TypeScript file. Throws SyntaxError for invalid source, and NoCompilerError if the
+ * file needs a TypeScript compiler that is not installed.
+ */
 export function compile(file: string): CompiledScript | CompiledModule {
   const text = readFileSync(file, "utf8")
     .replace(/^\uFEFF/, "")

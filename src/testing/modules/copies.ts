@@ -1,5 +1,5 @@
-// The modules that exist both in the test and, as copies, in its apps. The test doesn't see what an app does to its
-// copy, so an assertion about such a module's variables can pass in spite of a bug, or fail without one.
+// Warns about modules that both the test and its apps load. Each app has its own copy, whose changes the test cannot
+// see. An assertion on such a module's variables can therefore pass despite a bug, or fail without one.
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
@@ -17,7 +17,8 @@ export async function warnOfCopies(files: ModuleFiles): Promise<void> {
   const note = noteOnCopies(files);
   if (note === undefined) return;
   warnOnce(`keelson/testing: ${note}`, () => "");
-  await new Promise((resolve) => nextTick(resolve)); // Node prints it only then, and the test may exit at once
+  // Node prints the warning on the next tick, and the test may exit immediately.
+  await new Promise((resolve) => nextTick(resolve));
 }
 
 /** Returns `report`, with a line on such modules if there are any. */

@@ -1,5 +1,5 @@
-// The modules that Node or a test runner has loaded. Node has no list of its ES modules, and each runner has a registry
-// of its own. But V8 compiles them all, and lists its scripts to a debugger in the same process.
+// Lists the modules that Node or a test runner has loaded. Node does not expose its ES modules, and each runner has its
+// own registry. However, V8 compiles them all, and reports its scripts to an in-process debugger.
 import type { Debugger, Session } from "node:inspector";
 import { fileURLToPath } from "node:url";
 import { NodeModule, realProcess } from "./node-module.ts";
@@ -19,11 +19,12 @@ export function loadedFiles(): ReadonlySet<string> {
     if (executionContextId !== context || isStub(name)) return [];
     return name.startsWith("file:///") ? fileURLToPath(name) : name;
   });
-  // JSON has no script, and V8 may have collected that of a module without functions.
+  // Add the require cache: JSON files have no script, and V8 may have collected the script of a module without
+  // functions.
   return new Set([...files, ...Object.keys(NodeModule.createRequire(import.meta.url).cache)]);
 }
 
-/** The last one belongs to the calling context. */
+/** Lists V8's scripts. The last is compiled here, and so identifies the calling context. */
 function compiledScripts(): readonly Script[] {
   const scripts: Script[] = [];
   if (!hasLastingSession) debug(undefined);

@@ -64,7 +64,7 @@ function resolveImport(specifier: string, parent: string): string {
     for (const other of [specifier, specifier.replace(/(\.js)?$/, ".ts"), `${specifier}/index.ts`]) {
       try {
         return resolveRequire(other, parent);
-      } catch {} // the first error names what the program has written
+      } catch {} // rethrow the first error, which names the original specifier
     }
     throw error;
   }
@@ -90,7 +90,7 @@ function shared(file: string): Shared {
   return { format: "shared", exports: NodeModule.createRequire(file)(file) };
 }
 
-/** Throws, unless a loader of the test understands the file. */
+/** Falls back to the test's own loader for a file that could not be compiled. Throws if that fails too. */
 function sharedInstead(file: string, ofCompile: unknown): Shared {
   try {
     return shared(file);

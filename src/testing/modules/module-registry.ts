@@ -1,7 +1,8 @@
-// The modules of one life of an app.
+// The module registry of one app process, from its start to its exit.
 //
-// Node would load a further copy of an ES module under another URL, but never frees one. A copy that refers to its
-// client keeps a whole run alive. So this registry links and evaluates modules itself, and is collected with its app.
+// Node can load another copy of an ES module under a different URL, but never frees it, and a copy that references its
+// client would keep a whole run in memory. This registry therefore links and evaluates modules itself, and is
+// garbage-collected with its app.
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { types } from "node:util";
@@ -90,7 +91,7 @@ export class ModuleRegistry {
     };
     const evaluate = once(() => {
       const pending = linked.flatMap(({ source }) => source.evaluate() ?? []);
-      exportStars(); // the names of CommonJS are known only now
+      exportStars(); // CommonJS export names are known only after evaluation
       return pending.length > 0 || isAsync ? Promise.all(pending).then(() => body.next()) : void body.next();
     });
     const instance = { namespace, evaluate, exports: () => requiredOf(namespace) };
@@ -142,7 +143,7 @@ function newNamespace(): Namespace {
   return Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
 }
 
-/** What Node's `require` makes of an ES module. */
+/** Returns the value that Node's `require` would return for an ES module. */
 function requiredOf(namespace: Namespace): unknown {
   if ("module.exports" in namespace) return namespace["module.exports"];
   if ("default" in namespace && !("__esModule" in namespace))

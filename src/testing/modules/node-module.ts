@@ -1,4 +1,4 @@
-// Node's own `process` and `node:module`. Jest gives tests imitations of both.
+// The real `process` and `node:module` of Node.js. Jest replaces both in its test sandbox.
 import { runInThisContext } from "node:vm";
 
 export const realProcess: NodeJS.Process = runInThisContext("process");

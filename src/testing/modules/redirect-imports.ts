@@ -1,8 +1,8 @@
-// `import()` and `require` in code that Node has loaded, such as an app's `main` in the test file. They lead to the
-// registry of the calling app.
+// Redirects `import()` and `require` to the calling app's module registry, for code that Node loaded itself, such as an
+// app's `main` function in the test file.
 //
-// A file is replaced by a stub that exports `then`. So `import()` treats the stub as a promise, and asks it for a new
-// result each time.
+// Each imported file is replaced by a stub that exports `then`. `import()` treats the stub as a promise, so it gets a
+// fresh result each time.
 import { fileURLToPath } from "node:url";
 import { warnOnce } from "../../client/internal/index.ts";
 import type { Patches } from "../../lab/engine/index.ts";
@@ -15,7 +15,7 @@ const IMPORT = "keelson.testing.import";
 
 /** `current` returns the registry of the calling app. */
 export function redirectImports(patches: Patches, current: () => ModuleRegistry | undefined): Disposable {
-  // A shared library that loads a part of itself late must get the shared one.
+  // When a shared library lazily loads one of its own files, it must get the shared instance.
   const isRedirected = (parent: string): boolean => {
     const registry = current();
     return registry !== undefined && (registry.has(parent) || (!isOwnFile(parent) && packageOf(parent) === undefined));
@@ -61,7 +61,9 @@ export function isStub(url: string): boolean {
   return url.endsWith(STUB);
 }
 
-/** Vitest and Jest load the imports of a test file themselves. */
+/**
+ * Warns if `main` imports modules under Vitest or Jest, which load imports themselves and so bypass the redirection.
+ */
 export function warnOfSharedImports(main: (...args: never[]) => unknown): void {
   const isJest = process.env["JEST_WORKER_ID"] !== undefined;
   if (!(isJest ? /\b(import|require)\(/ : /__vite_ssr_dynamic_import__/).test(String(main))) return;

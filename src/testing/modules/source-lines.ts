@@ -1,5 +1,5 @@
-// A compiler's output, with each token moved to the line that the source map names. Stacks then have the lines of the
-// source under every test runner, whichever source maps that runner knows.
+// Rearranges compiler output so that each token is on its original source line. Stack traces then have correct line
+// numbers under every test runner, without relying on the runner's source map support.
 import { type ClassBody, type Node, parse, type Token } from "acorn";
 import { simple } from "acorn-walk";
 import { countWhile } from "../../base/index.ts";
@@ -23,7 +23,7 @@ interface Piece extends Pick<Token, "start" | "end"> {
 const NO_BREAK_AFTER = /^(return|throw|yield|break|continue|async|await|using)$/;
 const NO_BREAK_BEFORE = /^(=>|\+\+|--)$/;
 
-/** Compilers write all semicolons, so the output's own line breaks can go. */
+/** Moves each token to its source line. Compilers emit all semicolons, so the existing line breaks can be dropped. */
 export function onSourceLines(output: Output): string {
   const pieces = piecesOf(output);
   const inOrder = longestAscent(pieces.map(({ line }) => line));
@@ -87,9 +87,9 @@ function parenthesize(pieces: readonly Piece[], statement: Node): void {
 }
 
 /**
- * The indexes of a longest subsequence that never falls. A compiler moves some code, such as the field of a parameter
- * property to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is such code, and must not take 2 and 3
- * along.
+ * Returns the indexes of a longest non-decreasing subsequence. A compiler moves some code, such as the field of a
+ * parameter property, to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is moved code. Honouring it
+ * would push the tokens of lines 2 and 3 down to line 9.
  */
 function longestAscent(lines: readonly number[]): Set<number> {
   type Ascent = { readonly at: number; readonly line: number; readonly before: Ascent | undefined };

@@ -1,7 +1,7 @@
-// TypeScript as JavaScript in which every line keeps its number.
+// Converts TypeScript to JavaScript while preserving line numbers.
 //
-// Node replaces types by spaces, but refuses syntax that needs code, such as enums and parameter properties. A file
-// with such syntax goes to a compiler of the project.
+// Node replaces types with spaces, but rejects syntax that generates code, such as enums and parameter properties.
+// Files with such syntax are compiled with the project's own TypeScript or esbuild.
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { Patches } from "../../lab/engine/index.ts";
@@ -13,10 +13,10 @@ export class NoCompilerError extends Error {
   override readonly name = "NoCompilerError";
 }
 
-/** With this, the initializer of a field may use a parameter property, as many projects allow. */
+/** Lets a field initializer use a parameter property, as many projects allow. */
 const FIELDS = { useDefineForClassFields: false };
 
-/** As Node does, this ignores tsconfig.json. */
+/** Converts TypeScript source to JavaScript. Like Node, it ignores tsconfig.json. */
 export function javaScriptOf(source: string, file: string): string {
   try {
     return withoutTypes(source);
@@ -31,7 +31,7 @@ export function javaScriptOf(source: string, file: string): string {
   }
 }
 
-/** Node strips types silently when it loads a file, but warns when it is asked to. */
+/** Strips types, and suppresses the warning that Node emits when `stripTypeScriptTypes` is called directly. */
 function withoutTypes(source: string): string {
   const patches = new Patches();
   patches.wrap(realProcess, "emitWarning", () => () => undefined);
@@ -42,7 +42,7 @@ function withoutTypes(source: string): string {
   }
 }
 
-/** Version 7 has no `transpileModule`. */
+/** Compiles with the project's TypeScript, if possible. TypeScript 7 has no `transpileModule`. */
 function byTypeScript(source: string): Output | undefined {
   const compiler = installed<{
     transpileModule(source: string, options: object): { outputText: string; sourceMapText: string };
@@ -62,7 +62,7 @@ function byEsbuild(source: string, file: string): Output | undefined {
   });
 }
 
-/** Undefined: the package isn't found from the working directory. */
+/** Loads a package from the working directory. Returns undefined if it is not installed. */
 function installed<Exports>(name: string): Partial<Exports> | undefined {
   const require = NodeModule.createRequire(realProcess.cwd() + path.sep);
   try {

@@ -1,5 +1,5 @@
-// Apps as processes: each life has its own modules, environment and listeners, may have a supervisor, and can be
-// stopped.
+// Runs apps as simulated processes. Each start of an app (a "life") has its own modules, environment and signal
+// handlers. An app can be restarted by a supervisor, and stopped with SIGTERM.
 
 import { realpathSync } from "node:fs";
 import { constants } from "node:os";
@@ -30,13 +30,13 @@ import { routeListeners, Signals } from "./signals.ts";
 
 interface Life {
   readonly modules: ModuleRegistry;
-  /** Undefined: those of the test. */
+  /** The app's `process.env` and `process.argv`, or undefined to use the test's. */
   readonly env: NodeJS.ProcessEnv | undefined;
   readonly argv: string[] | undefined;
   readonly signals: Signals;
-  /** Ends the life, and starts the next one later. Undefined: the app has no supervisor, and isn't stopping. */
+  /** Terminates the process and schedules a restart. Undefined unless the app has a supervisor or is being stopped. */
   exit: Exit | undefined;
-  /** The reasons of the aborts since it got SIGTERM. Undefined: it hasn't. */
+  /** The reasons passed to `AbortController.abort` since SIGTERM. Undefined if the app has not received SIGTERM. */
   abortReasons?: Set<unknown>;
   /** The app is stopping although the test didn't ask for a stop, so its fakes may lack the methods for a shutdown. */
   isStopUnlisted?: boolean;
@@ -54,7 +54,7 @@ type Exit = (step: Pick<Step, "text" | "site" | "isFailed" | "isCompacted">) => 
 const RESTART_MS = 500;
 
 export class Apps {
-  /** The apps whose first life hasn't begun. */
+  /** The apps that have not started yet. */
   readonly unstarted = new Set<string>();
   /** Called before the first stop of the run. */
   onFirstStop: (() => void) | undefined;
@@ -70,7 +70,7 @@ export class Apps {
     this.#files = files;
   }
 
-  /** That of the calling code. Undefined: it isn't an app's. */
+  /** The state of the calling app, or undefined if the caller is not an app. */
   get life(): Life | undefined {
     const incarnation = currentIncarnation();
     return incarnation && this.#lives.get(incarnation);
@@ -103,7 +103,7 @@ export class Apps {
     this.unstarted.add(name);
   }
 
-  /** The target of a stop. */
+  /** Finds the app to stop. Throws RangeError if there is no such app. */
   named(name: string): VirtualProcess {
     const apps = this.#run.processes.filter(({ kind }) => kind === "app");
     const app = apps.find((each) => each.name === name);
@@ -117,8 +117,8 @@ export class Apps {
   }
 
   /**
-   * Whether `chaos` stops an app unasked. Without a handler, a stop is one more crash. A handler in a shared module may
-   * set a variable there, and so stop all other apps, lives and seeds.
+   * Whether `chaos` should stop an app even if the test did not list "stop". Without a SIGTERM handler, a stop is just
+   * another crash. A handler in a shared module might set a flag that stops every other app, restart and seed.
    */
   invitesStop(app: Incarnation): boolean {
     const signals = this.#lives.get(app)?.signals;
@@ -132,7 +132,7 @@ export class Apps {
     return sharedFile === undefined;
   }
 
-  /** Sends SIGTERM, and kills the app after `graceMs`. The next life has begun by then. */
+  /** Sends SIGTERM, and kills the app if it is still running after `graceMs`. The app restarts no later than that. */
   stop(app: VirtualProcess, { graceMs, isListed, onRestart }: StopOptions): void {
     const { incarnation } = app;
     const { queue } = this.#run.network.timeline;
@@ -149,7 +149,7 @@ export class Apps {
       });
     };
     queue.after(graceMs, () => exit({ text: "hasn't called process.exit in its grace period, and is killed" }));
-    // A signal is an event of its own, so it never interrupts the code that has reached a point.
+    // Deliver the signal as a separate event, so that it never interrupts running code.
     incarnation.after(0, () => {
       const life = this.#lives.get(incarnation);
       if (life === undefined) return exit({ text: "is killed by SIGTERM while it starts" });
@@ -195,7 +195,7 @@ export class Apps {
     routeListeners(patches, () => this.life?.signals);
   }
 
-  /** Ends a life at an error that a correct program may leave uncaught. Any other error fails the seed. */
+  /** Exits the app on an error that a correct application may leave uncaught. Any other error fails the seed. */
   #supervise(app: Incarnation, error: unknown): void {
     const { exit, abortReasons, isStopUnlisted } = this.#lives.get(app) ?? {};
     const isRealShutdown = abortReasons !== undefined && error instanceof RealWorkError;
@@ -232,7 +232,7 @@ function entryFile(app: string, given: string | URL): string {
   }
 }
 
-/** As in Node, a signal without a handler kills. */
+/** Delivers a signal. As in Node, a signal without a handler terminates the process. */
 function raise({ signals, exit }: Life, signal: string): void {
   if (!signals.deliver(signal)) exit?.({ text: `is killed by ${signal}, for which it has no handler` });
 }
@@ -242,11 +242,12 @@ function signalName(signal: unknown): string {
 }
 
 /**
- * Whether an error is a call's or one of `abortReasons`, or the AbortError or "fetch failed" that Node makes of one.
+ * Whether an error comes from a failed call or is in `abortReasons`, possibly wrapped in an AbortError or "fetch
+ * failed".
  */
 function isExpected(error: unknown, abortReasons: ReadonlySet<unknown> | undefined): boolean {
   const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
-  // A program may abort its other work with the error of a bug.
+  // An application may pass the error from a bug as an abort reason, and that must still fail the test.
   if (abortReasons?.has(error) && !/^(Assertion|Type|Reference)Error$/.test(name)) return true;
   if (name === "SuppressedError") return isExpected(ofDisposal, abortReasons) && isExpected(suppressed, abortReasons);
   if (name === "AbortError") return isExpected(cause, abortReasons);

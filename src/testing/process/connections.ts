@@ -1,4 +1,4 @@
-// The connections from the program's clients to the members, whatever endpoints the program names.
+// Connects the application's clients to the simulated members, regardless of their configured endpoints.
 import type { Prng } from "../../base/index.ts";
 import type { Environment } from "../../client/internal/index.ts";
 import { currentIncarnation, type Incarnation, type SeedRun, VirtualSocket } from "../../lab/engine/index.ts";
@@ -11,7 +11,7 @@ export class Connections implements Environment {
   readonly #log: CallLog;
   readonly #random: Prng;
   readonly #open = new Set<VirtualSocket>();
-  /** The apps that are reading at the lagging member. The others refuse their connections. */
+  /** The apps that are reading from the lagging member. The other members refuse connections from these apps. */
   readonly #readers = new Set<Incarnation>();
 
   constructor(run: SeedRun, log: CallLog) {
@@ -37,7 +37,10 @@ export class Connections implements Environment {
     this.#log.sending(wire, path.slice(path.lastIndexOf("/") + 1));
   }
 
-  /** A member that may lag: the app's own, or another one that its serializable reads can go back in time at. */
+  /**
+   * Chooses the follower that will lag. If the application uses serializable reads, this prefers a member that the app
+   * is not connected to, so that a failover returns older data. Otherwise it prefers the app's own member.
+   */
   followerFor(app: Incarnation): string | undefined {
     const followers = this.#run.members.filter((name) => name !== this.#run.leader);
     return followers.find((name) => this.#uses(app, name) !== this.#log.hasSerializableReads) ?? followers[0];

@@ -1,5 +1,5 @@
-// HTTP within a run. `fetch` reaches the service or the app that has the name of the URL's host. Requests and responses
-// travel whole, as the calls of services do.
+// Simulates HTTP within a run. `fetch` reaches the service or app whose name matches the URL's host. As with service
+// calls, requests and responses are delivered whole rather than streamed.
 import { once } from "node:events";
 import http from "node:http";
 import net from "node:net";

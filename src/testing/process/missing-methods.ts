@@ -1,4 +1,4 @@
-// Tells a call of a method that a service's fake lacks from other TypeErrors, which are bugs of the application.
+// Distinguishes a call to a method that a fake service lacks from other TypeErrors, which are application bugs.
 import { currentIncarnation, type Incarnation } from "../../lab/engine/index.ts";
 
 /** V8 doesn't name the method in its errors for `pool[name]()` and `pool.end.bind(pool)`. */

@@ -1,4 +1,5 @@
-// The output of simulated code. A terminal mixes the lines of all runs; a trace has those of one, in their lanes.
+// Handles console output from simulated code. The terminal shows the output of all runs, whereas a trace records the
+// output of one run, attributed to each process.
 import fs from "node:fs";
 import { format } from "node:util";
 import { currentIncarnation, type Patches, type SeedRun } from "../../lab/engine/index.ts";
@@ -25,7 +26,10 @@ export function writeOutputAtOnce(patches: Patches): void {
   });
 }
 
-/** The logger would retry with a virtual timer, and the run would depend on the reader of the pipe. */
+/**
+ * Retries until the pipe has space. Otherwise the logger would retry with a virtual timer, and the run would depend on
+ * how fast the pipe is read.
+ */
 function writeThroughFullPipe(args: readonly unknown[]): number {
   for (;;) {
     try {
@@ -39,7 +43,7 @@ function writeThroughFullPipe(args: readonly unknown[]): number {
 
 /** Adds each line that simulated code prints to the trace. The lines are still printed. */
 export function traceOutput(patches: Patches, run: SeedRun): void {
-  // The console writes to the stream, and that may write to the file.
+  // Avoids recording a line twice: the console calls `stream.write`, which may call `fs.writeSync`.
   let depth = 0;
   for (const { stream, fd, methods } of STREAMS) {
     const trace = <Owner extends object>(

@@ -1,4 +1,5 @@
-// The listeners of apps on `process`. They end with their app, and a stop reaches only those of its target.
+// Tracks the listeners that apps add to `process`. They are removed when their app exits, and a simulated signal
+// reaches only the listeners of the target app.
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
@@ -6,11 +7,11 @@ import { callerIn, fileOf, framesBelow } from "../frames.ts";
 
 interface SignalOptions {
   /**
-   * The real process doesn't get the handlers: one for SIGINT would keep Ctrl-C from ending the test. It does get those
-   * of an app that is a function, so that the body can call them with `process.emit`.
+   * If true, handlers are not registered on the real process, where a SIGINT handler would block Ctrl-C. It is false
+   * for an app that is a function, so that the test body can trigger its handlers with `process.emit`.
    */
   readonly isVirtual: boolean;
-  /** Whether the variables of a file last no longer than the run. */
+  /** Whether the app has its own copy of a module, whose variables do not outlive the run. */
   isOwn(file: string): boolean;
 }
 
@@ -18,7 +19,7 @@ const ADDING = ["on", "addListener", "prependListener"] as const;
 const REMOVING = ["off", "removeListener", "removeAllListeners"] as const;
 const QUERIES = ["listeners", "rawListeners", "listenerCount"] as const;
 
-/** The signal handlers of one life. */
+/** The signal handlers of one app process. */
 export class Signals {
   readonly handlers: EventEmitter = new EventEmitter().setMaxListeners(0);
   readonly options: SignalOptions;
@@ -33,7 +34,7 @@ export class Signals {
     return this.handlers.listenerCount(signal) > 0;
   }
 
-  /** False if there is no handler. */
+  /** Calls the signal's handlers. Returns false if there are none. */
   deliver(signal: string): boolean {
     return this.handlers.emit(signal, signal, Reflect.get(constants.signals, signal));
   }

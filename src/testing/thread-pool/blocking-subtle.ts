@@ -1,14 +1,15 @@
-// `crypto.subtle` as synchronous calls. Node has none, so a worker thread makes the call while this thread blocks.
+// Calls `crypto.subtle` synchronously. Node has no synchronous API, so a worker makes the call while this thread
+// blocks.
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 import { outsideSimulation } from "../../lab/engine/index.ts";
 
 interface Thread {
   readonly port: MessagePort;
-  /** Becomes 1 when the port has the answer. */
+  /** Set to 1 when the response is available on the port. */
   readonly isAnswered: Int32Array;
 }
 
-/** An error loses its `code` on the way, so that travels beside it. */
+/** Structured cloning drops an error's `code`, so the code is sent separately. */
 type Answer = { readonly result: unknown } | { readonly error: Error; readonly code: unknown };
 
 const ANSWER_MS_MAX = 60_000;
@@ -24,7 +25,7 @@ const PROGRAM = `
     Atomics.notify(isAnswered, 0);
   });`;
 
-/** One for the process. It starts with the first call, and doesn't keep the process alive. */
+/** The process-wide worker thread. It starts with the first call, and doesn't keep the process alive. */
 let thread: Thread | undefined;
 
 export function callSubtle(method: string, args: readonly unknown[]): unknown {
@@ -33,7 +34,7 @@ export function callSubtle(method: string, args: readonly unknown[]): unknown {
   Atomics.store(isAnswered, 0, 0);
   port.postMessage({ method, args });
   const untilMs = outsideSimulation(() => performance.now()) + ANSWER_MS_MAX;
-  // The notification of the previous answer may come only now.
+  // Wait in a loop, because the notification for the previous response may arrive late.
   while (Atomics.load(isAnswered, 0) === 0 && outsideSimulation(() => performance.now()) < untilMs)
     Atomics.wait(isAnswered, 0, 0, ANSWER_MS_MAX);
   const answer: Answer | undefined = receiveMessageOnPort(port)?.message;

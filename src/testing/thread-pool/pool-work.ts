@@ -1,8 +1,8 @@
-// The work of Node's thread pool in virtual time: reads of files, `crypto` and `zlib`.
+// Simulates the work of Node's thread pool in virtual time: file reads, `crypto` and `zlib`.
 //
-// In the pool, such work would end at a real time. Here it is done at once and synchronously, and its result arrives as
-// an event of the caller. So a pause defers the result, and a crash drops it. Work that the table lacks stays real, and
-// guards/real-work.ts fails the seed.
+// In the real pool, such work would complete at an unpredictable time. Here it runs synchronously, and its result is
+// delivered as an event of the calling process. A pause therefore defers the result, and a crash drops it. Functions
+// that are not in TABLE are not simulated, and guards/real-work.ts fails the seed if they are used.
 import { AsyncResource } from "node:async_hooks";
 import nodeCrypto from "node:crypto";
 import fs from "node:fs";
@@ -21,16 +21,16 @@ interface Call {
   readonly args: readonly unknown[];
   /** Calls the function with the suffix "Sync", or else the function itself, which blocks if it gets no callback. */
   readonly block: (...args: unknown[]) => unknown;
-  /** Leaves the call to Node. */
+  /** Calls Node's original function. */
   readonly real: () => unknown;
 }
 
 interface Row {
   readonly owner: object;
-  /** Those that this version of Node lacks are skipped. */
+  /** The functions to simulate. Names that this Node version lacks are skipped. */
   readonly names: readonly string[];
   readonly simulate: (call: Call) => unknown;
-  /** The owner of the synchronous functions, if it is another. */
+  /** The object that has the synchronous variants, if it is not `owner`. */
   readonly blocking?: object;
 }
 
@@ -74,7 +74,7 @@ const TABLE: readonly Row[] = [
   ]),
 ];
 
-/** The functions of the table as this module found them. A test may mock them later. */
+/** The functions in TABLE, captured when this module loads, because a test may mock them later. */
 const FUNCTIONS = TABLE.flatMap(({ owner, names, simulate, blocking = owner }) =>
   names.flatMap((name) => {
     const found: Method | undefined = Reflect.get(owner, name);
@@ -83,7 +83,7 @@ const FUNCTIONS = TABLE.flatMap(({ owner, names, simulate, blocking = owner }) =
   }),
 );
 
-/** The descriptors from `open`, each with the function that withdraws its closing at the death of its process. */
+/** Maps each open descriptor to a function that cancels closing it when its process exits. */
 const openFiles = new Map<unknown, () => void>();
 /** The function that each handle of zlib calls after a write. */
 const codecCallbacks = new WeakMap<object, Method>();
@@ -97,7 +97,8 @@ export function simulatePoolWork(patches: Patches): void {
         function (...args) {
           const caller = currentIncarnation();
           const real = (): unknown => original.apply(this, args);
-          // A mock stays in charge. But graceful-fs replaces `close` too, which must match the simulated `open`.
+          // A mock takes precedence. The exception is `close`, which graceful-fs replaces but must match the simulated
+          // `open`.
           const isReplaced = original !== found || Reflect.get(original, "mock") !== undefined;
           const isMocked = isReplaced && !(name === "close" && openFiles.has(args[0]));
           if (caller === undefined || caller.kind === "member" || isMocked) return real();
@@ -143,7 +144,10 @@ function withPromise({ caller, args, block, real }: Call): unknown {
   });
 }
 
-/** A FileHandle has no synchronous functions. And Node reports an abort without any work. */
+/**
+ * Whether to skip the simulation. A FileHandle has no synchronous API, and Node rejects an aborted call without any
+ * I/O.
+ */
 function isLeftToNode([file, options]: readonly unknown[]): boolean {
   return "fd" in Object(file) || Object(options).signal?.aborted === true;
 }
@@ -177,10 +181,10 @@ function read(call: Call): unknown {
   });
 }
 
-/** Its callback is optional. */
+/** Simulates `fs.close`, whose callback is optional. */
 function close(call: Call): unknown {
   const [fd, done = (error: unknown) => error && call.caller.fail(error)] = call.args;
-  if (call.caller.isDead) return undefined; // its files were closed, and another may have the number now
+  if (call.caller.isDead) return undefined; // its files are already closed, and the descriptor may have been reused
   forget(fd);
   return withCallback({ ...call, args: [fd, done] });
 }

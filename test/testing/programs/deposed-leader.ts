@@ -1,4 +1,4 @@
-// The leader's loop never looks at its signal, so it goes on beside the next leader. The TTL is the default.
+// The leader's loop never checks its signal, so it keeps running alongside the next leader. The TTL is the default.
 import type { Simulation } from "../../../src/testing/index.ts";
 import { check, sleep, WORKERS } from "./common.ts";
 

@@ -1,4 +1,4 @@
-// Deposits are retried after any error, also after one that leaves the outcome open.
+// Deposits are retried after any error, even an indeterminate one, so a deposit may be booked twice.
 import type { Simulation } from "../../../src/testing/index.ts";
 import { check, list, repeated, retry, think, WORKERS } from "./common.ts";
 

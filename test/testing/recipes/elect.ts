@@ -1,4 +1,5 @@
-// `client.elect` in virtual time. The apps record their turns in the body's variables, which no fault affects.
+// Tests `client.elect` in virtual time. Apps record their leadership in the test's variables, which faults don't
+// affect.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { op, type Turn } from "../../../src/client/index.ts";

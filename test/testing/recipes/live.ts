@@ -1,4 +1,4 @@
-// `client.live` in virtual time, beside a writer that also compacts.
+// Tests `client.live` in virtual time, with a concurrent writer that also compacts.
 import assert from "node:assert/strict";
 import { type Client, compare, type Live, op } from "../../../src/client/index.ts";
 import type { Simulation } from "../../../src/testing/index.ts";

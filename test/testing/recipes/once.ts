@@ -1,4 +1,4 @@
-// `client.once` in virtual time. The apps record their runs in the body's variables, which no fault affects.
+// `client.once` in virtual time. The apps record their runs in the test's variables, which no fault affects.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, OnceResult, Turn } from "../../../src/client/index.ts";
@@ -10,7 +10,7 @@ const JOB_ERROR = new Error("the job failed");
 
 export function onceSimulations(): void {
   testUnderRandomFaults("skip runs a job at most once, and loses it only if a caller crashes", async (sim) => {
-    /** `unsettled` counts the calls in progress: in the end, those that a crash has cut off. */
+    /** `unsettled` counts the calls in progress. At the end, those are the calls that a crash interrupted. */
     const jobs = Array.from({ length: JOBS }, (_, at) => ({ key: `job/${at}`, starts: 0, unsettled: 0 }));
     await runEverywhere(sim, jobs, async (client, job) => {
       let hasRun = false;

@@ -1,4 +1,4 @@
-// The two kinds of simulated tests of the recipes, and the steps that they share.
+// Shared helpers for the simulation tests of the client's recipes.
 import { AssertionError } from "node:assert";
 import { test } from "node:test";
 import { type Duty, RpcError, type Turn } from "../../../src/client/index.ts";
@@ -10,19 +10,22 @@ type Body = (sim: Simulation) => Promise<void>;
 export const APPS = ["w1", "w2", "w3"];
 
 const SEEDS = 24;
-/** A wait for something that never happens fails here. */
+/** The virtual time limit, which fails a test that waits forever. */
 const LIMIT_MS = 300_000;
 
 export function testUnderRandomFaults(name: string, body: Body, { seeds = SEEDS } = {}): void {
   test(`random faults: ${name}`, () => simulate({ ...seedRange(seeds), limitMs: LIMIT_MS }, body));
 }
 
-/** For a body that inflicts its own faults. */
+/** Declares a single-seed test whose body injects its own faults. */
 export function testInVirtualTime(name: string, body: Body): void {
   test(name, () => simulate({ seeds: 1, limitMs: LIMIT_MS }, body));
 }
 
-/** Makes a duty's failed assertions fail the seed. Otherwise a lost lock would turn them into another turn. */
+/**
+ * Makes failed assertions in a callback fail the seed. After a lost lock, the recipe would otherwise ignore them and
+ * retry.
+ */
 export function reporting<T>(duty: (turn: Turn) => Promise<T>): Duty<T> {
   return (turn) =>
     duty(turn).catch((error: unknown) => {
@@ -31,7 +34,7 @@ export function reporting<T>(duty: (turn: Turn) => Promise<T>): Duty<T> {
     });
 }
 
-/** For code whose errors a recipe catches. */
+/** Fails the seed by throwing from a timer, where the recipe cannot catch the error. */
 export function failSeed(error: unknown): void {
   setTimeout(() => {
     throw error;

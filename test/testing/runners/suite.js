@@ -89,7 +89,7 @@ async function hashOfSeed() {
       });
     }
     await sim.chaos(10_000);
-    // The faults of some seeds leave no time for a lock. The limit of the run fails a wait in vain.
+    // With some seeds, no lock is acquired during the faults. The run's time limit ends this wait if none ever is.
     while (!seen.some((line) => line.includes(" lock/"))) await sim.sleep(100);
   });
   return hash;
