@@ -15,7 +15,7 @@ export function checkSimulateArguments(options: SimulationOptions, body: unknown
   checkFields("the options of simulate", options, ["seeds", "firstSeed", "limitMs", "onSeed"]);
   const { seeds = 1, firstSeed = 1, limitMs = 1, onSeed } = options;
   check(Number.isSafeInteger(seeds) && seeds > 0, "seeds", "a positive integer", seeds);
-  check(Number.isSafeInteger(firstSeed) && firstSeed >= 0, "firstSeed", "an integer from 0", firstSeed);
+  check(Number.isSafeInteger(firstSeed) && firstSeed >= 0, "firstSeed", "a non-negative integer", firstSeed);
   check(Number.isFinite(limitMs) && limitMs > 0, "limitMs", "a positive, finite number", limitMs);
   check(onSeed === undefined || typeof onSeed === "function", "onSeed", "a function", onSeed);
   check(typeof body === "function", "the body of simulate", "a function", body);
@@ -24,7 +24,7 @@ export function checkSimulateArguments(options: SimulationOptions, body: unknown
 /** Parses the value of KEELSON_SEED. Returns undefined if the variable is unset or empty. */
 export function seedToReplay(text: string | undefined): number | undefined {
   if (text === undefined || text === "") return undefined;
-  check(/^\d+$/.test(text) && Number.isSafeInteger(Number(text)), "KEELSON_SEED", "an integer from 0", text);
+  check(/^\d+$/.test(text) && Number.isSafeInteger(Number(text)), "KEELSON_SEED", "a non-negative integer", text);
   return Number(text);
 }
 
@@ -38,7 +38,7 @@ export async function runChecked(
 ): Promise<void> {
   const unfinished = new Set<Unfinished>();
   await body(checkedSimulation(run, unfinished));
-  for (const { complaint } of unfinished) throw new Error(`the body ended before ${complaint}`);
+  for (const { complaint } of unfinished) throw new Error(`the test body returned before ${complaint}`);
 }
 
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
@@ -47,7 +47,7 @@ function checkedSimulation(run: CompleteSimulation, unfinished: Set<Unfinished>)
     app(name, main, options = {}) {
       checkName("an app", name);
       const isMain = typeof main === "function" || typeof main === "string" || main instanceof URL;
-      check(isMain, `the main of the app ${name}`, "a function or an entry file", main);
+      check(isMain, `the entry point of the app ${name}`, "a function or an entry file", main);
       checkFields(`the options of the app ${name}`, options, ["restart", "env"]);
       checkFlag("restart", options.restart);
       const { env = {} } = options;
@@ -67,13 +67,13 @@ function checkedSimulation(run: CompleteSimulation, unfinished: Set<Unfinished>)
       return run.client();
     },
     sleep(ms) {
-      checkDuration("the time of sim.sleep", ms);
+      checkDuration("the duration of sim.sleep", ms);
       return run.sleep(ms);
     },
     chaos(ms, kinds) {
-      checkDuration("the time of sim.chaos", ms);
+      checkDuration("the duration of sim.chaos", ms);
       const isList = kinds === undefined || (Array.isArray(kinds) && kinds.length > 0);
-      check(isList, "the kinds of sim.chaos", "an array that isn't empty", kinds);
+      check(isList, "the kinds of sim.chaos", "a non-empty array", kinds);
       for (const kind of kinds ?? []) checkKnown("kind of fault", kind, CHAOS_KINDS);
       const start = { complaint: "sim.chaos() began; await it" };
       unfinished.add(start);
@@ -84,7 +84,7 @@ function checkedSimulation(run: CompleteSimulation, unfinished: Set<Unfinished>)
       checkFields("a fault", fault, ["kind", "target", "ms"]);
       const { kind, target, ms } = fault;
       checkKnown("kind of fault", kind, [...FAULT_KINDS, "stop"]);
-      checkDuration("the ms of a fault", kind === "clock" && typeof ms === "number" ? Math.abs(ms) : ms);
+      checkDuration("the ms field of a fault", kind === "clock" && typeof ms === "number" ? Math.abs(ms) : ms);
       run.inflict({ kind, target, ms });
     },
     get members() {
@@ -110,7 +110,7 @@ function checkFlag(subject: string, value: unknown): void {
 }
 
 function checkDuration(subject: string, ms: number): void {
-  check(Number.isFinite(ms) && ms >= 0, subject, "a finite number from 0", ms);
+  check(Number.isFinite(ms) && ms >= 0, subject, "a finite, non-negative number", ms);
 }
 
 function checkFields(subject: string, value: unknown, known: readonly string[]): void {

@@ -122,7 +122,7 @@ function subjectOfPlainKey(
   if (key.length >= WORD_LETTERS_MIN || new RegExp(`["'\`]${key}["'\`]`).test(message)) return subject;
   return {
     ...subject,
-    caveat: `These are the calls of the key "${key}", which the error may not mean; quote a key in its message.`,
+    caveat: `These calls use the key "${key}", which may match the error by accident; quote the key in the message.`,
   };
 }
 

@@ -123,7 +123,7 @@ class ProgramRun implements CompleteSimulation {
   async runBody(body: Test["body"]): Promise<void> {
     await runChecked(this, body);
     for (const name of this.#apps.unstarted)
-      throw new Error(`the body ended before the app ${name} started; await sim.chaos() or sim.sleep()`);
+      throw new Error(`the test body returned before the app ${name} started; await sim.chaos() or sim.sleep()`);
   }
 
   findings({ failure, virtualMs }: SeedResult): Omit<Outcome, keyof SeedResult | "plan"> {

@@ -48,8 +48,8 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
     `seed ${seed} ran differently the second time, so the test has hidden nondeterminism:`,
     `  first run: ${outcomeOf(first)}`,
     `  second run: ${outcomeOf(second)}`,
-    ...(difference ? ["The first difference:", ...difference] : ["The calls of both runs look alike."]),
-    "Look for state that outlasts a run, such as a variable outside the body or a library's cache, and for real I/O.",
+    ...(difference ? ["The first difference:", ...difference] : ["Both runs made the same calls."]),
+    "Look for state that outlasts a run, such as a variable outside the test body or a library cache, and for real I/O.",
     "A module that an app imports itself starts afresh in each run.",
   ];
   const failure = first.failure ?? second.failure;
@@ -71,11 +71,11 @@ export function firstDifference(first: Outcome, second: Outcome): readonly strin
     if (found === undefined || atMs < found.atMs) found = { atMs, steps: [one, other] };
     if (!beginsAlike) break;
   }
-  return found?.steps.flatMap((step) => (step === undefined ? "  nothing more" : table([step])));
+  return found?.steps.flatMap((step) => (step === undefined ? "  (no more steps)" : table([step])));
 }
 
 export function coverageNote(seeds: number, sites: readonly string[]): string {
-  const head = `${seeds === 1 ? "1 seed passes" : `${seeds} seeds pass`}, but these calls never met a fault:`;
+  const head = `${seeds === 1 ? "1 seed passes" : `${seeds} seeds pass`}, but no fault was injected into these calls:`;
   return [head, ...shortened(sites.map((site) => `  ${site}`)), ""].join("\n");
 }
 
@@ -158,7 +158,7 @@ function timeText(ms: number): string {
 function faultCount(first: Outcome, shrunk: Outcome): string[] {
   const [drawn, kept] = [first, shrunk].map(faultCountOf);
   if (drawn === 0) return [];
-  return [kept === 0 ? "It fails without any fault of chaos." : `Shrinking has left ${kept} of ${drawn} faults.`];
+  return [kept === 0 ? "The test also fails when sim.chaos injects no faults." : `Shrinking kept ${kept} of ${drawn} faults.`];
 }
 
 function commandLine(words: readonly string[]): string {

@@ -18,7 +18,7 @@ export async function runSparingBody(test: Test, plan: Plan, observers: Observer
   const outcome = await runOnce(test, plan, observers);
   if (outcome.lacksHistory) {
     warnOnce(
-      "keelson/testing: the body reads the history",
+      "keelson/testing: the test body reads key history",
       () => ", so seeds that compacted it ran again without that fault",
     );
     return await runSparingBody(test, { ...plan, withoutCompaction: true }, observers);
@@ -27,8 +27,8 @@ export async function runSparingBody(test: Test, plan: Plan, observers: Observer
   const punctual = await runSparingBody(test, { ...plan, overrun: "never" }, observers);
   if (punctual.failure === undefined)
     warnOnce(
-      "keelson/testing: the test fails if chaos takes longer than its ms",
-      () => ", so outages that outlast its longest TTL weren't judged; raise ms to twice that TTL",
+      "keelson/testing: the test fails if sim.chaos runs longer than requested",
+      () => ", so outages that outlast its longest TTL weren't tested; raise the duration to twice that TTL",
     );
   return punctual;
 }

@@ -21,7 +21,7 @@ async function startsOnce(sim: Simulation): Promise<void> {
 
 async function rejectionOf(work: Promise<void>): Promise<Error> {
   return work.then(
-    () => assert.fail("it passes"),
+    () => assert.fail("the simulation passed, but should have failed"),
     (error) => error,
   );
 }
@@ -43,7 +43,7 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   const replay = report.pop() ?? "";
   const [, seed = ""] = /^seed (\d+) fails: the app started 2 times\n/.exec(message) ?? assert.fail(message);
   assert.match(message, /^ +\d+\.\d{3} s {2}worker {2}crashes/m);
-  assert.match(message, /^Shrinking has left 1 of \d+ faults\.$/m);
+  assert.match(message, /^Shrinking kept 1 of \d+ faults\.$/m);
   assert.match(
     replay,
     new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} .*/node'? .*simulate\\.sim\\.test\\.ts$`),
@@ -69,10 +69,10 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   assert.equal(events.at(-1).detail, "AssertionError: the app started 2 times");
 
   process.env["KEELSON_SEED"] = "ten";
-  await assert.rejects(simulate({}, startsOnce), { message: "KEELSON_SEED must be an integer from 0, but is 'ten'" });
+  await assert.rejects(simulate({}, startsOnce), { message: "KEELSON_SEED must be a non-negative integer, but is 'ten'" });
 });
 
-test("concurrent calls give the hashes that each gives alone", async () => {
+test("concurrent calls of simulate produce the same hashes as sequential runs", async () => {
   const hashesOf = async (options: SimulationOptions): Promise<PassedSeed[]> => {
     const passed: PassedSeed[] = [];
     await simulate({ ...options, onSeed: (seed) => passed.push(seed) }, async ({ app, chaos }) => {
@@ -138,14 +138,14 @@ test("an unhandled rejection names its seed, and doesn't reach the test runner",
   });
 });
 
-test("a body that doesn't wait for its apps or faults fails", async () => {
+test("a test body that returns before its apps or faults start fails", async () => {
   await assert.rejects(
     simulate({}, (sim) => sim.app("w", () => undefined)),
-    /the body ended before the app w started/,
+    /the test body returned before the app w started/,
   );
   await assert.rejects(
     simulate({}, (sim) => void sim.chaos(5000)),
-    /the body ended before sim.chaos\(\) began/,
+    /the test body returned before sim.chaos\(\) began/,
   );
   await simulate({ seeds: 1 }, (sim) => Promise.race([sim.chaos(5000), sim.sleep(1000)]));
 });
@@ -177,12 +177,12 @@ test("a trace has the console output of its run", async (t) => {
   assert.equal(Reflect.get(console, "log"), log);
 });
 
-test("invalid options are refused", async () => {
+test("simulate rejects invalid options", async () => {
   const refusals: [unknown, RegExp][] = [
     [{ seed: 3 }, /unknown field of the options of simulate: 'seed'; did you mean seeds\?/],
     [{ seeds: 0 }, /seeds must be a positive integer, but is 0/],
     [{ seeds: "5" }, /seeds must be a positive integer, but is '5'/],
-    [{ firstSeed: 0.5 }, /firstSeed must be an integer/],
+    [{ firstSeed: 0.5 }, /firstSeed must be a non-negative integer/],
     [{ limitMs: Number.POSITIVE_INFINITY }, /limitMs must be a positive, finite number/],
     [() => undefined, /the options of simulate must be an object/],
   ];
@@ -194,7 +194,7 @@ test("invalid options are refused", async () => {
   await assert.rejects(simulate({}, undefined as never), /the body of simulate must be a function/);
 });
 
-test("invalid calls of a simulation are refused", () =>
+test("the simulation's methods reject invalid arguments", () =>
   simulate({ seeds: 1 }, async (sim) => {
     sim.service("books", { count: () => 0 });
     const inflict = (fault: object) => () => sim.inflict({ kind: "pause", target: "m1", ms: 1, ...fault });
@@ -204,11 +204,11 @@ test("invalid calls of a simulation are refused", () =>
       [inflict({ target: undefined }), /unknown target undefined/],
       [inflict({ kind: "partition" }), /unknown kind of fault: 'partition'; use pause, crash, isolate, clock, stop$/],
       [inflict({ kind: "crash", target: "books" }), /the service books can't crash/],
-      [inflict({ ms: -1 }), /the ms of a fault must be a finite number from 0, but is -1/],
+      [inflict({ ms: -1 }), /the ms field of a fault must be a finite, non-negative number, but is -1/],
       [inflict({ at: 5 }), /unknown field of a fault: 'at'/],
       [() => sim.chaos(1000, ["pauses" as never]), /did you mean pause\?/],
-      [() => sim.chaos(1000, []), /the kinds of sim.chaos must be an array that isn't empty/],
-      [() => sim.sleep(Number.NaN), /the time of sim.sleep must be a finite number/],
+      [() => sim.chaos(1000, []), /the kinds of sim.chaos must be a non-empty array/],
+      [() => sim.sleep(Number.NaN), /the duration of sim.sleep must be a finite, non-negative number/],
       [() => sim.app("m1", () => undefined), /cannot add the app m1: the member m1 has that name/],
       [() => sim.app("", () => undefined), /the name of an app must be/],
       [() => sim.app("w", "missing.js"), /missing.js doesn't exist/],
@@ -225,7 +225,7 @@ test("invalid calls of a simulation are refused", () =>
     );
   }));
 
-test("the replay command is that of the test runner", () => {
+test("the replay command matches the test runner in use", () => {
   const commandUnder = (env: NodeJS.ProcessEnv, given: object = {}): string =>
     commandForSeed(4, { env, argv: ["node", "my test.js"], execArgv: [], ...given });
   assert.equal(commandUnder({}, { argv: ["node", "a.js", "it's", "b"] }), "KEELSON_SEED=4 node a.js 'it'\\''s' b");

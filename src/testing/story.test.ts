@@ -11,12 +11,12 @@ function isShown(process: string, fields: Partial<Step>): boolean {
   return storyOf({ steps: [fault, call, error] }).steps.includes(call);
 }
 
-test("a serializable read follows from a member's fault, but a key of that name doesn't", () => {
+test("a report links a member fault to a serializable read, but not to a key named 'serializable'", () => {
   assert.equal(isShown("m1", { isSerializable: true }), true);
   assert.equal(isShown("m1", { text: 'get "serializable"' }), false);
 });
 
-test("a compacted read follows from a compaction, but a value with the error's words doesn't", () => {
+test("a report links a compaction to a failed read, but not to a value that resembles the error text", () => {
   assert.equal(isShown(OPERATOR, { isFailed: true, isCompacted: true }), true);
   assert.equal(isShown(OPERATOR, { result: '"the log has been compacted"' }), false);
 });

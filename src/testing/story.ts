@@ -26,8 +26,8 @@ interface Choice extends Pick<Story, "caveat"> {
 }
 
 const STEPS_MAX = 16;
-const NO_NAME = "The error names no key or id of a call.";
-const NO_STORY = "So no steps are shown; name one in its message, or read the trace.";
+const NO_NAME = "The error message mentions no key or ID that a call used.";
+const NO_STORY = "Add one to the message to see the related steps, or open the trace.";
 /** The time after a fault in which a failed call counts as its consequence. */
 const AFTERMATH_MS = 2000;
 
@@ -76,7 +76,7 @@ function withoutName({ steps, faults, last }: Run, message: string): Choice {
   );
   const guesses = [
     { words: "the faults with the calls around them", steps: causes.flatMap(withTarget) },
-    { words: "a put that overwrites another app's", steps: race },
+    { words: "a put that overwrites another app's write", steps: race },
     { words: "the last steps of the apps that the error names", steps: lastOfApps.length > 1 ? lastOfApps : [] },
   ].filter((guess) => guess.steps.length > 0);
   const chosen = [

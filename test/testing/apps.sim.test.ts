@@ -63,7 +63,7 @@ test("an assertion fails the seed in a fake and in a listener, although its erro
   await assert.rejects(inListener, /fails: in a listener/);
 });
 
-test("a service answers fetch for its host", () =>
+test("a fake service handles fetch requests for its host", () =>
   runFor2Seconds(async (sim) => {
     sim.service("pay.example", {
       fetch: async (request: Request) =>
@@ -89,7 +89,7 @@ test("an app's server gets the body of a DELETE, and closes after its last respo
     assert.deepEqual(order, ["read", "closed"]);
   }));
 
-test("a run that doesn't repeat names its first difference", async () => {
+test("a nondeterministic run reports its first difference", async () => {
   let runs = 0;
   const failure = runFor2Seconds((sim) => sim.app("w", ({ client }) => client.put("run", `${runs++}`)));
   await assert.rejects(failure, /first difference:\n.*put "run" = "0".*apps\.sim\.test\.ts:\d+\n.*put "run" = "1"/);

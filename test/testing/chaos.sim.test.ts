@@ -51,7 +51,7 @@ test("an indeterminate put is applied at once, later, or never", async () => {
   assert.deepEqual([...fates].sort(), ["at once", "later", "never"]);
 });
 
-test("a list of kinds draws no other", () =>
+test("sim.chaos injects only the listed kinds of fault", () =>
   simulate({ seeds: 5 }, async (sim) => {
     let longestMs = 0;
     repeatInApp(sim, async (client) => {
@@ -77,7 +77,7 @@ async function holdersOfLock(sim: ExtendedSimulation): Promise<number> {
   return most;
 }
 
-test("an outage outlasts a TTL that is longer than the time of chaos, and than the limit", async () => {
+test("an outage outlasts a lock TTL that exceeds both the chaos duration and limitMs", async () => {
   let most = 0;
   const body = async (sim: ExtendedSimulation): Promise<void> => {
     most = Math.max(most, await holdersOfLock(sim));
@@ -86,7 +86,7 @@ test("an outage outlasts a TTL that is longer than the time of chaos, and than t
   assert.equal(most, 2);
 });
 
-test("a test that counts on the duration of chaos passes, with a warning", async (t) => {
+test("a test that depends on the exact duration of sim.chaos passes with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const hasWarned = () => warn.mock.callCount() > 0;
   await simulateUntil(hasWarned, async (sim) => {
@@ -94,10 +94,10 @@ test("a test that counts on the duration of chaos passes, with a warning", async
     await holdersOfLock(sim);
     assert.equal(Math.round(performance.now() - beganMs), 20_000);
   });
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /fails if chaos takes longer/);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /fails if sim\.chaos runs longer/);
 });
 
-test("a body that reads the history finds it, with a warning", async (t) => {
+test("a test body that reads key history is rerun without compaction, with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const hasWarned = () => warn.mock.callCount() > 0;
   await simulateUntil(hasWarned, async (sim) => {
@@ -106,11 +106,11 @@ test("a body that reads the history finds it, with a warning", async (t) => {
     await sim.chaos(20_000, ["compact"]);
     assert.equal((await sim.client().getKey("k", { revision: header.revision }))?.text, "first");
   });
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /the body reads the history/);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /the test body reads key history/);
 });
 
 for (const unreliable of [false, true]) {
-  test(`the calls of a service ${unreliable ? "that is unreliable" : "never"} fail and overtake`, async () => {
+  test(`${unreliable ? "unreliable service calls can" : "reliable service calls never"} fail or reorder`, async () => {
     const seen = new Set<string>();
     const body = async (sim: ExtendedSimulation): Promise<void> => {
       const received: number[] = [];
@@ -125,7 +125,7 @@ for (const unreliable of [false, true]) {
   });
 }
 
-test("a call of an unreliable service ends with its signal or its timeout, and still has its effect", () =>
+test("an aborted or timed-out call to an unreliable service still takes effect", () =>
   simulate({ seeds: 1 }, async (sim) => {
     let calls = 0;
     const errors: string[] = [];
@@ -139,7 +139,7 @@ test("a call of an unreliable service ends with its signal or its timeout, and s
     assert.deepEqual([errors, calls], [["TimeoutError", "ETIMEDOUT"], 2]);
   }));
 
-test("a pass lists the calls that never met a fault", async () => {
+test("a passing simulation lists the call sites where no fault was injected", async () => {
   const body = async (sim: ExtendedSimulation): Promise<void> => {
     repeatInApp(sim, (client) => client.put("k", "v"));
     await sim.chaos(10_000, ["loss"]);
@@ -147,14 +147,14 @@ test("a pass lists the calls that never met a fault", async () => {
     await sim.sleep(500);
   };
   let sitesWithoutFaults: readonly string[] = [];
-  await searchSeeds("a fault meets the put", 60, async (firstSeed) => {
+  await searchSeeds("a fault is injected into the put", 60, async (firstSeed) => {
     ({ sitesWithoutFaults } = await simulate({ firstSeed, seeds: 1 }, body));
     return !sitesWithoutFaults.some((site) => site.startsWith("put"));
   });
   assert.match(sitesWithoutFaults.join(), /^delete at \S*chaos\.sim\.test\.ts:\d+$/);
 });
 
-test("a key outlives a chaos that is shorter than its TTL", () =>
+test("sim.chaos is not extended to outlast the TTL of an ordinary key", () =>
   simulate({ seeds: 3, onSeed: ({ virtualMs }) => assert.ok(virtualMs < 15_000) }, async (sim) => {
     repeatInApp(sim, (client) => client.put("alive", "yes", { ttlSeconds: 60 }));
     await sim.chaos(10_000, ["outage"]);

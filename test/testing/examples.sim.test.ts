@@ -18,12 +18,12 @@ const LIMIT_MS = 90_000;
 for (const { name, url, symptom } of EXAMPLES) {
   const { mistaken, corrected, scenario }: Example = await import(url);
 
-  test(`${name}: the mistake is found`, async () => {
+  test(`example ${name}: the simulation finds the bug`, async () => {
     const search = simulate({ seeds: SEEDS_MAX, limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
     await assert.rejects(search, { message: new RegExp(`^seed \\d+ fails: .*${symptom}`, "s") });
   });
 
-  test(`${name}: the correction passes ${SEEDS} seeds`, () =>
+  test(`example ${name}: the fixed version passes ${SEEDS} seeds`, () =>
     simulate({ seeds: SEEDS, limitMs: LIMIT_MS }, (sim) => scenario(sim, corrected)));
 }
 
@@ -69,14 +69,14 @@ test("the manual's example fails as shown", () => {
   assert.deepEqual(outlineOf(report), shown, report);
 });
 
-test("the manual's code is that of the example", () => {
+test("the manual's code excerpts match examples/testing/invoices.ts", () => {
   const example = read("examples/testing/invoices.ts").replaceAll(/^ +/gm, "");
   const excerpts = blocksOf("docs/use/testing-your-program.md").flatMap((text) => text.split("// ...\n"));
   assert.notEqual(excerpts.length, 0);
   for (const excerpt of excerpts) assert.ok(example.includes(excerpt.replaceAll(/^ +/gm, "")), excerpt);
 });
 
-test("the manual's own test fails, and passes with increment", () => {
+test("the manual's lost-update test fails with put and passes with increment", () => {
   const [, program = ""] = /```js\n(.*?)```/s.exec(read("docs/use/testing-your-program.md")) ?? [];
   const env = { NODE_OPTIONS: `--import=${import.meta.resolve("./package-sources.ts")}` };
   const run = (text: string) => spawnSync(process.execPath, ["-e", text], { env, encoding: "utf8" });

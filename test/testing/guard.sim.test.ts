@@ -49,16 +49,16 @@ const REAL: readonly (readonly [call: string, deed: string, main: () => unknown]
   ["execFile", "started a real process or thread", () => execFile("true")],
   ["a copy of setTimeout", "started a real timer", () => copies.setTimeout.call(undefined, ignore, 1)],
   ["a copy of timers/promises", "started a real timer", () => copies.sleep(1)],
-  ["a copy of randomBytes", "drew real random bytes", () => copies.randomBytes(8, ignore)],
-  ["generateKeyPairSync", "drew real random bytes", () => generateKeyPairSync("ed25519")],
-  ["subtle.generateKey", "drew real random bytes", () => crypto.subtle.generateKey(AES, false, ["encrypt"])],
+  ["a copy of randomBytes", "generated real random bytes", () => copies.randomBytes(8, ignore)],
+  ["generateKeyPairSync", "generated real random bytes", () => generateKeyPairSync("ed25519")],
+  ["subtle.generateKey", "generated real random bytes", () => crypto.subtle.generateKey(AES, false, ["encrypt"])],
   ["a copy of pbkdf2", "used Node's thread pool", () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
-  ["an early gzip", "used a stream of zlib from before the run", () => early.gzip.write("text")],
+  ["a pre-existing gzip stream", "used a zlib stream that was created before the run", () => early.gzip.write("text")],
   ["an early client", "used a client that was created before the run,", () => early.client.put("a", "b").catch(ignore)],
 ];
 
 for (const [call, deed, main] of REAL) {
-  test(`${call} is named with its line`, async () => {
+  test(`the guard against unsimulated work reports the source line of ${call}`, async () => {
     const line = lines.findIndex((text) => text.startsWith(`  ["${call}",`)) + 1;
     await assert.rejects(runApp(main), ({ message }: Error) => {
       assert.ok(message.includes(`the app w ${deed} at ${import.meta.url}:${line}:`), message);
@@ -75,17 +75,17 @@ const ADVICE: readonly (readonly [call: string, advice: RegExp, main: () => unkn
     () => new Etcd3({ hosts: new URL(url).host }).get("key").string(),
   ],
   ["a socket", /Replace the code or library/, () => connect(port, "127.0.0.1")],
-  ["a server", /Only a server of node:http/, () => new Server().listen(0, "127.0.0.1")],
-  ["a write", /Use a synchronous function/, () => writeFile(scratch, "")],
-  ["a copy", /copied before the run .* entry file/, () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
-  ["an early client's update", /created during a run .* entry file/, () => early.client.increment("visits")],
-  ["an early client's watch", /created during a run .* entry file/, () => early.client.watch("key")],
+  ["a server", /Only a node:http server/, () => new Server().listen(0, "127.0.0.1")],
+  ["a file write", /Use a synchronous function/, () => writeFile(scratch, "")],
+  ["a saved function reference", /saved before the run .* entry file/, () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
+  ["an update on a pre-existing client", /created during a run .* entry file/, () => early.client.increment("visits")],
+  ["a watch on a pre-existing client", /created during a run .* entry file/, () => early.client.watch("key")],
 ];
 
 for (const [call, advice, main] of ADVICE)
-  test(`the advice for ${call} fits`, () => assert.rejects(runApp(main), advice));
+  test(`the guard against unsimulated work gives specific advice for ${call}`, () => assert.rejects(runApp(main), advice));
 
-test("a client that a shared module keeps from an earlier run is named", async () => {
+test("using a client from an earlier run fails the seed", async () => {
   let client: Client | undefined;
   const failure = runApp(() => {
     client ??= new Client({ endpoints: [url] });
@@ -94,12 +94,12 @@ test("a client that a shared module keeps from an earlier run is named", async (
   await assert.rejects(failure, /the app w used a client that was created in an earlier run, at /);
 });
 
-test("no line is named if Node starts the work in a later turn", async () => {
+test("the guard reports no source line if Node starts the real I/O asynchronously", async () => {
   const failure = runApp(() => createWriteStream(scratch).end());
-  await assert.rejects(failure, /the app w used the real file system in a callback of Node, whose caller is unknown/);
+  await assert.rejects(failure, /the app w used the real file system in a Node\.js callback, whose caller is unknown/);
 });
 
-test("repeatable work passes", () => {
+test("the guard allows deterministic crypto, zlib and timer calls", () => {
   const { privateKey } = generateKeyPairSync("ed25519");
   return runApp(async () => {
     pbkdf2Sync("password", "salt", 1, 8, "sha256");
@@ -109,30 +109,30 @@ test("repeatable work passes", () => {
   });
 });
 
-test("a fake of fetch passes, and is put back", async (t) => {
+test("a mocked fetch is allowed in a simulation, and is restored afterwards", async (t) => {
   const fake = t.mock.method(globalThis, "fetch", async () => new Response("fake"));
   await runApp(async () => assert.equal(await (await fetch(url)).text(), "fake"));
   assert.notEqual(fake.mock.callCount(), 0);
   assert.equal(fetch, fake);
 });
 
-test("real work outside the simulation passes", async () => {
+test("real I/O outside the simulation does not trigger the guard", async () => {
   let isOver = false;
   const simulation = runApp(ignore).finally(() => (isOver = true));
   while (!isOver) await readFile(import.meta.filename);
   await simulation;
 });
 
-test("a later seed that fails because of real work names it", async () => {
+test("unsimulated work is reported as the cause when a later seed fails", async () => {
   const passed: PassedSeed[] = [];
   const onSeed = (seed: PassedSeed): void => void passed.push(seed);
   const simulation = simulate({ seeds: 2, onSeed }, () =>
     assert.ok(passed.length === 0 || copies.randomBytes(1, ignore)),
   );
-  await assert.rejects(simulation, { message: /^seed 2 .*the test drew real random bytes at /s });
+  await assert.rejects(simulation, { message: /^seed 2 .*the test generated real random bytes at /s });
 });
 
-test("in any seed, nothing reaches a real server, also on a connection that is open", async (t) => {
+test("no seed can reach a real server, even over an already open connection", async (t) => {
   const requests = t.mock.fn();
   server.on("request", requests);
   const open = connect(port, "127.0.0.1").resume();
@@ -149,7 +149,7 @@ test("in any seed, nothing reaches a real server, also on a connection that is o
   assert.equal(requests.mock.callCount(), 1);
 });
 
-test("an app that waited for real work doesn't go on in real time", async () => {
+test("an app that awaited a real timer resumes in virtual time", async () => {
   const { promise: resumed, resolve } = Promise.withResolvers<number>();
   const failure = runApp(async () => {
     await copies.sleep(20);

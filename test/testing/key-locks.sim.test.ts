@@ -86,9 +86,9 @@ test("the default seeds find a release that checks the owner and deletes in sepa
     }),
   ));
 
-test("a fenced write passes", () => simulate({ seeds: 3 }, (sim) => issueNumbers(sim, byUpdate(5), true)));
+test("a fenced write under a hand-made lock passes the simulation", () => simulate({ seeds: 3 }, (sim) => issueNumbers(sim, byUpdate(5), true)));
 
-test("a marker that is never deleted outlives a shorter chaos", () =>
+test("sim.chaos is not extended to expire a deduplication marker that is never deleted", () =>
   simulate({ seeds: 3 }, async (sim) => {
     let runs = 0;
     await contend(sim, byUpdate(60), async () => check(++runs === 1, "the job ran twice"));

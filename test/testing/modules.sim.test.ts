@@ -77,7 +77,7 @@ const CASES: Record<string, Record<string, string>> = {
 };
 
 for (const [name, files] of Object.entries(CASES)) {
-  test(`as under Node: ${name}`, async () => {
+  test(`the app module loader matches Node: ${name}`, async () => {
     const file = write(files);
     const load = async () => (await import(file)).result;
     assert.deepEqual(await inApp(load), await load());
@@ -85,7 +85,7 @@ for (const [name, files] of Object.entries(CASES)) {
 }
 
 for (const name of ["zod", "yaml", "jose", "commander", "fast-check", "ioredis"]) {
-  test(`a copy of ${name} has the exports of the original`, async () => {
+  test(`an app's copy of the package ${name} has the same exports as the original`, async () => {
     const [copy, original] = [Object(await inApp(() => import(name))), await import(name)];
     assert.notEqual(copy, original);
     for (const key of Object.keys(original))
@@ -93,7 +93,7 @@ for (const name of ["zod", "yaml", "jose", "commander", "fast-check", "ioredis"]
   });
 }
 
-test("import and require give one copy for each life of each app", () => {
+test("import and require share one module instance per app, which is reset on restart", () => {
   const file = write({ "counter.cjs": "let n = 0; exports.next = () => ++n;" });
   return simulate({ seeds: 2 }, async (sim) => {
     const seen: string[] = [];
@@ -108,14 +108,14 @@ test("import and require give one copy for each life of each app", () => {
   });
 });
 
-test("the copies of earlier seeds are collected", async () => {
+test("module copies from earlier seeds are garbage-collected", async () => {
   const file = write({ "large.mjs": "export const large = new Array(1e6).fill(0.5);" });
   const before = heapBytes();
   await inApp(async () => (await import(file)).large.length, 25);
   assert.ok(heapBytes() - before < 60e6, "25 copies would take 200 MB");
 });
 
-test("the main of an entry file runs, however the file declares it", async () => {
+test("an entry file's main function runs with each common way of declaring it", async () => {
   const entries = {
     "compiled.cjs": "exports.__esModule = true; exports.default = main;",
     "main.cjs": "if (require.main === module) main();",
@@ -155,7 +155,7 @@ const MAILERS = {
 };
 
 for (const [name, text] of Object.entries(MAILERS)) {
-  test(`a copy of ${name} causes one warning, and only if the test has loaded the file`, async (t) => {
+  test(`an app that loads ${name} causes one warning, only if the test also loaded it`, async (t) => {
     const file = write({ [name]: text });
     const load = () => (name.endsWith(".json") ? import(file, { with: { type: "json" } }) : import(file));
     const warnings = warningsOf(t);
@@ -169,14 +169,14 @@ for (const [name, text] of Object.entries(MAILERS)) {
   });
 }
 
-test("a copy of a package causes no warning", async (t) => {
+test("a package loaded by both the test and an app causes no warning", async (t) => {
   await import("yaml");
   const warnings = warningsOf(t);
   await inApp(() => import("yaml"));
   assert.deepEqual(warnings(), []);
 });
 
-test("a failure mentions copies only if the test has loaded their file", async () => {
+test("a failure report mentions module copies only if the test also loaded the module", async () => {
   const file = write({ "mailer.mjs": "export const sent = [];" });
   const fail = () => inApp(() => import(file).then(() => assert.fail("no mail")));
   await assert.rejects(fail(), ({ message }: Error) => !message.includes("its own copy"));
@@ -187,7 +187,7 @@ test("a failure mentions copies only if the test has loaded their file", async (
   );
 });
 
-test("the warning is printed even if the test exits at once", () => {
+test("the module copy warning is printed even if the test exits immediately", () => {
   const files = {
     "test.mjs": `import "./both.mjs"; process.on("warning", ({ message }) => console.log(message));
       await simulate({ seeds: 1 }, (sim) => { sim.app("w", "both.mjs"); return sim.sleep(100); });
@@ -197,7 +197,7 @@ test("the warning is printed even if the test exits at once", () => {
   assert.match(outputOf(files, ["--no-warnings"]), /the test has loaded both\.mjs/);
 });
 
-test("the search for such files keeps the test's coverage, and doesn't stop at a debugger statement", () => {
+test("listing loaded modules preserves code coverage and does not pause at a debugger statement", () => {
   const files = {
     "a.test.mjs": `import { sign } from "./sign.mjs"; import "./both.mjs"; sign(1);
       await simulate({ seeds: 1 }, (sim) => { sim.app("w", "both.mjs"); return sim.sleep(100); });
@@ -266,11 +266,11 @@ function workWith(t: TestContext, packages: Record<string, string>): void {
 
 const COMPILERS = {
   typescript: { typescript: "typescript" },
-  "esbuild beside TypeScript 7": { typescript: "typescript-7", esbuild: "esbuild" },
+  "esbuild and TypeScript 7": { typescript: "typescript-7", esbuild: "esbuild" },
 };
 
 for (const [name, packages] of Object.entries(COMPILERS)) {
-  test(`enums and parameter properties run on their own lines with ${name}`, async (t) => {
+  test(`enums and parameter properties keep their line numbers with ${name}`, async (t) => {
     workWith(t, packages);
     const file = write({ "visits.mts": UNERASABLE });
     const { text, lines } = Object(await inApp(() => import(file)));
@@ -295,7 +295,7 @@ test("without a compiler, the error names the file and what to install", async (
   await assert.rejects(simulation, /cannot load \S+visits\.mts without a compiler: .*enum.* Install esbuild/);
 });
 
-test("the source map of the test's loader doesn't move the lines of a copy", () => {
+test("a test loader's source map does not change line numbers in an app's modules", () => {
   const files = {
     // Like tsx, the loader drops the empty lines, and adds a source map.
     "test.mjs": `import { registerHooks } from "node:module";

@@ -25,7 +25,7 @@ PROGRAMS.forEach((program, position) => {
   });
 });
 
-test(`the default ${DEFAULT_SEEDS} seeds find all bugs but at most ${MISSED_MAX}`, async () => {
+test(`the default ${DEFAULT_SEEDS} seeds miss at most ${MISSED_MAX} of the sample bugs`, async () => {
   const missed: string[] = [];
   for (const program of PROGRAMS)
     if (((await firstFailingSeed(program)) ?? SEEDS_MAX) > DEFAULT_SEEDS) missed.push(program.name);
@@ -46,6 +46,6 @@ test("the report of a lost job shows its deletion with its line, and then the cr
 
 test("the report of a plain race shows both writes, and blames no fault", async () => {
   const report = await reportOf("check-then-act");
-  assert.match(report, /BUG: (\S+) was assigned twice.*put "\1".*put "\1".*It fails without any fault/s);
+  assert.match(report, /BUG: (\S+) was assigned twice.*put "\1".*put "\1".*sim\.chaos injects no faults/s);
   assert.doesNotMatch(report, /crash|paused/);
 });

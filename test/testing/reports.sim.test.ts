@@ -36,15 +36,15 @@ for (const [key, message] of [
   ["session", "the session exists after its logout"],
   ["users/ada@example.org", "found users/ada@example.org."],
 ] as const) {
-  test(`"${message}" shows the early deletion of a busy key, and the put that undid it`, async () => {
+  test(`the report for "${message}" shows an early delete and the put that undid it`, async () => {
     const logout: Main = (client) => sleep(1100).then(() => client.delete(key));
     const report = await reportOf(message, { web1: refreshing(key), web2: refreshing(key), logout });
     assert.match(report, /(web\d) +getKey .* → "ada".*\n(.*\n)*.* logout +delete .*\n.* \1 +put /);
-    assert.doesNotMatch(report, /health|The error names no/);
+    assert.doesNotMatch(report, /health|The error (names|message mentions) no/);
   });
 }
 
-test("a busy key keeps its one lost update", async () => {
+test("a report shows the single lost update among many writes to a key", async () => {
   const counting =
     (startMs: number, times: number): Main =>
     async (client) => {
@@ -66,7 +66,7 @@ test("a busy key keeps its one lost update", async () => {
   assert.match(report, /a +put "visits" = "1".*\n.* b +put "visits" = "1"/);
 });
 
-test("a key is found in a transaction, and in a deleted prefix", async () => {
+test("a report finds a key inside a transaction and in a prefix delete", async () => {
   const report = await reportOf("orders/7 is gone", {
     shop: async (client) => {
       await client.transaction((tx) => tx.put("orders/7", "paid"));
@@ -80,20 +80,20 @@ test("a key is found in a transaction, and in a deleted prefix", async () => {
   );
 });
 
-test("a report without a story says so, and shows no steps", async () => {
+test("a report explains when it finds no related steps", async () => {
   const web: Main = (client) => client.put("k", "v", { ttlSeconds: 60 });
   for (const message of ["something is wrong", "orders/7 is missing", "60 are missing"])
-    assert.match(await reportOf(message, { web }), /fails: .*\n.* throws .*\nThe error names no .* no steps are shown/);
+    assert.match(await reportOf(message, { web }), /fails: .*\n.* throws .*\nThe error message mentions no .* related steps/);
 });
 
-test("steps that are a guess are called one", async () => {
+test("a report warns when its steps may be unrelated to the error", async () => {
   const racing: Main = (client) => client.getKey("k").then(() => sleep(100).then(() => client.put("k", "17")));
   const apps = { a: racing, b: racing };
   assert.match(await reportOf("it is wrong", apps), /put "k".* may be unrelated: a put that overwrites/s);
   assert.match(await reportOf("17 is wrong", apps), /put "k".* the calls that mention its number 17\./s);
 });
 
-test("a number is found as the only argument of a service's method", async () => {
+test("a report matches a number in the error to the argument of a service call", async () => {
   const failure = simulate({ seeds: 1 }, async (sim) => {
     const books = sim.service("books", { issue: (_: number) => undefined });
     for (const name of ["a", "b"]) sim.app(name, () => books.issue(4));
@@ -103,7 +103,7 @@ test("a number is found as the only argument of a service's method", async () =>
   await assert.rejects(failure, /books\.issue\(4\).*\n.*books\.issue\(4\)/);
 });
 
-test("control characters in a key or an error reach the report as text", async () => {
+test("a report escapes control characters in keys and errors", async () => {
   const failing = simulate({ seeds: 1 }, async (sim) => {
     sim.app("writer", ({ client }) => client.put("key\u009b", "1"));
     await sim.sleep(1000);
@@ -117,8 +117,8 @@ test("control characters in a key or an error reach the report as text", async (
   assert.doesNotMatch(message.replaceAll("\n", ""), /\p{Cc}/u);
 });
 
-test("a short key that may be a word of the error's sentence is shown as a guess", async () => {
+test("a report warns when a short key may match the error message by accident", async () => {
   const apps: Record<string, Main> = { writer: (client) => client.put("a", "1") };
-  assert.match(await reportOf("a job ran twice", apps), /calls of the key "a", which the error may not mean/);
-  assert.doesNotMatch(await reportOf('"a" is wrong', apps), /may not mean/);
+  assert.match(await reportOf("a job ran twice", apps), /use the key "a", which may match the error by accident/);
+  assert.doesNotMatch(await reportOf('"a" is wrong', apps), /by accident/);
 });

@@ -53,7 +53,7 @@ function handling(handle: (context: AppContext) => unknown): Main {
   };
 }
 
-test("a handler finishes its work and exits, and the app starts again", async () => {
+test("a SIGTERM handler finishes its work and exits, and the app restarts", async () => {
   const main = handling(async ({ client }) => {
     await sleep(1000);
     await client.delete("me");
@@ -72,20 +72,20 @@ test("an app that doesn't exit is killed after its grace period", async () => {
 
 const KILLED = "0 is killed by SIGTERM, for which it has no handler";
 
-test("an app without a handler is killed at once, also if it has removed one", async () => {
+test("SIGTERM kills an app immediately if it has no handler or has removed it", async () => {
   assert.deepEqual(await stopped(() => undefined), [KILLED]);
   const file = fileWith(`const handle = () => {}; process.once("SIGTERM", handle).off("SIGTERM", handle);`);
   assert.deepEqual(await stopped(file), [KILLED]);
 });
 
-test("a handler that sends the signal again kills its app, and not the test", async () => {
+test("a handler that re-raises SIGTERM kills its app, but not the test process", async () => {
   const file = fileWith(`process.on("SIGTERM", function handle(signal) {
     if (process.listeners(signal).length === 1) process.off(signal, handle).kill(process.pid, signal);
   });`);
   assert.deepEqual(await stopped(file), [KILLED]);
 });
 
-test("a stopping app may end with its own abort or a call's error, but with no other error", async () => {
+test("a stopping app may exit with its own abort reason or a client error, but not with other errors", async () => {
   const aborting: Main = () => {
     const shutdown = new AbortController();
     process.on("SIGTERM", () => shutdown.abort(new Error("shutting down")));
@@ -103,25 +103,25 @@ test("a stopping app may end with its own abort or a call's error, but with no o
   await assert.rejects(stopped(abortingWithBug), /a bug/);
 });
 
-test("a handler's exit status doesn't become the test's", async () => {
+test("process.exitCode set by a SIGTERM handler does not leak into the test process", async () => {
   const before = process.exitCode;
   await stopped(handling(() => Object.assign(process, { exitCode: 143 })));
   assert.equal(process.exitCode, before);
 });
 
-test("real I/O in a handler is refused, and ends the app with a warning", async (t) => {
+test("real network I/O in a SIGTERM handler is blocked, and the app exits with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   assert.match(String(await stopped(handling(() => connect(path.join(temporaryDirectory(), "s"))))), /^0 exits with/);
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /the rest of the shutdown of w isn't tested/);
 });
 
-test("a handler's write to a file is noticed, also in a seed that isn't guarded", async (t) => {
+test("a file write in a SIGTERM handler is detected even if the seed runs without the I/O guard", async (t) => {
   t.mock.method(process, "emitWarning", () => undefined);
   const writing = handling(() => writeFile(path.join(temporaryDirectory(), "state"), ""));
   assert.match(String(await stopped(writing)), /^0 exits with .*used the real file system/);
 });
 
-test("the body still reaches the handlers of a function with process.emit", async () => {
+test("process.emit in the test body reaches the signal handlers of an inline app", async () => {
   let signals = 0;
   const listeners = process.listenerCount("SIGHUP");
   await run(async (sim) => {
@@ -132,7 +132,7 @@ test("the body still reaches the handlers of a function with process.emit", asyn
   assert.deepEqual([signals, process.listenerCount("SIGHUP")], [1, listeners]);
 });
 
-test("only apps can be stopped", () =>
+test("the stop fault rejects a target that is not an app", () =>
   assert.rejects(
     run(async (sim) => sim.inflict({ kind: "stop", target: "m1", ms: 1 })),
     /cannot stop "m1": only apps can be stopped/,
@@ -147,7 +147,7 @@ async function stopsIn(body: Body): Promise<Set<string>> {
   return stops;
 }
 
-test("unless it is asked to, chaos stops only apps with a handler of their own", async (t) => {
+test("by default, chaos stops only apps whose SIGTERM handler is not in a shared module", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const file = fileWith(`export default () => process.on("SIGTERM", () => process.exit(0));`);
   const { default: shared }: { default: Main } = await import(pathToFileURL(file).href);
@@ -193,7 +193,7 @@ test("chaos finds a leader that resigns before its work has ended, and passes on
   for (const seed of [1, 2, 3]) await run(scenario(true), seed);
 });
 
-test("a method that a fake lacks ends the app with a warning, but only in a stop that the test didn't list", async (t) => {
+test("calling a missing fake method during shutdown only warns, unless the test requested the stop", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const stopsWith = (handler: string, kinds?: readonly "stop"[]) => {
     const file = fileWith(`export const work = (pool) => process.on("SIGTERM", async () => { ${handler} });`);

@@ -52,7 +52,7 @@ const WORK: Record<string, () => Promise<unknown>> = {
     return [first, second, size];
   },
   "a read stream": () => buffer(fs.createReadStream(file, { start: 5 })),
-  "errors of files": async () => [
+  "file errors": async () => [
     await failureOf(readFile(missing)),
     await failureOf(promisify(fs.stat)(missing)),
     await failureOf(buffer(fs.createReadStream(missing))),
@@ -79,26 +79,26 @@ const WORK: Record<string, () => Promise<unknown>> = {
     const sealed = await subtle.encrypt(cipher, key, bytes);
     return [sealed, await subtle.decrypt(cipher, key, sealed), await subtle.exportKey("jwk", key)];
   },
-  "errors of crypto.subtle": async () => [
+  "crypto.subtle errors": async () => [
     await failureOf(subtle.digest("none", bytes)),
     await failureOf(subtle.digest("SHA-256", "text" as never)),
   ],
-  "a token of jose": async () => {
+  "a JWT signed with jose": async () => {
     const { SignJWT, jwtVerify } = await import("jose");
     const token = await new SignJWT({ sub: "a" }).setProtectedHeader({ alg: "HS256" }).sign(bytes);
     return [token, (await jwtVerify(token, bytes)).payload];
   },
-  "zlib, also copied before the run": async () => [
+  "zlib, including a function saved before the run": async () => [
     await promisify(zlib.gunzip)(await gzipEarly(content)),
     await promisify(zlib.brotliDecompress)(await promisify(zlib.brotliCompress)("text")),
     await promisify(zlib.zstdDecompress)(await promisify(zlib.zstdCompress)("text")),
     await failureOf(promisify(zlib.gunzip)("no gzip")),
   ],
-  "streams of zlib": () => buffer(fs.createReadStream(file).pipe(zlib.createGzip()).pipe(zlib.createGunzip())),
+  "zlib streams": () => buffer(fs.createReadStream(file).pipe(zlib.createGzip()).pipe(zlib.createGunzip())),
 };
 
 for (const [name, work] of Object.entries(WORK)) {
-  test(`as under Node, and in virtual time: ${name}`, async () => {
+  test(`simulated thread pool work matches Node and takes virtual time: ${name}`, async () => {
     const expected = await work();
     const durations = new Set<number>();
     await simulate({ seeds: 2 }, async () => {
@@ -111,7 +111,7 @@ for (const [name, work] of Object.entries(WORK)) {
   });
 }
 
-test("Express sends a file", () => {
+test("Express can send a file in a simulation", () => {
   const entry = path.join(temporaryDirectory(), "web.cjs");
   const express = JSON.stringify(path.join(ROOT, "node_modules", "express"));
   const handler = `(_, response) => response.sendFile("large.txt", { root: ${JSON.stringify(folder)} })`;
@@ -123,7 +123,7 @@ test("Express sends a file", () => {
   });
 });
 
-test("a pause defers a result, and a crash drops it and closes the file", () =>
+test("a pause defers the result of a file read, and a crash drops it and closes the file", () =>
   simulate({ seeds: 1 }, async (sim) => {
     const ended: string[] = [];
     let fd = -1;
@@ -142,14 +142,14 @@ test("a pause defers a result, and a crash drops it and closes the file", () =>
     assert.deepEqual(ended, ["pause"]);
   }));
 
-test("a callback keeps the store of an AsyncLocalStorage", () =>
+test("a simulated fs callback keeps its AsyncLocalStorage context", () =>
   simulate({ seeds: 1 }, async () => {
     const storage = new AsyncLocalStorage<string>();
     const store = new Promise((resolve) => storage.run("kept", () => fs.stat(file, () => resolve(storage.getStore()))));
     assert.equal(await store, "kept");
   }));
 
-test("a mock of a read stays in charge", (t) => {
+test("a mocked readFile takes precedence over the simulated version", (t) => {
   t.mock.method(fs.promises, "readFile", async () => "mocked");
   return simulate({ seeds: 1 }, async () => assert.equal(await fs.promises.readFile(missing), "mocked"));
 });

@@ -213,6 +213,6 @@ function processFaultText({ kind, ms }: RunFault, point: Point | undefined): str
     crash: `crashes${before}, and restarts after ${duration}`,
     isolate: `is isolated for ${duration}`,
     partition: `is cut off from the other members for ${duration}`,
-    clock: `has its clock ${duration} ${ms < 0 ? "behind" : "ahead"}, for as long`,
+    clock: `has its clock set ${duration} ${ms < 0 ? "behind" : "ahead"} for the next ${duration}`,
   }[kind];
 }

@@ -69,7 +69,7 @@ export const EFFECTS: readonly Effect[] = [
     kind: "loss",
     durationMs: RESET,
     fits: mayBreak,
-    text: (call) => `loses the request of ${call}`,
+    text: (call) => `sends ${call}, but the request is lost`,
     strike({ wire, ms, after }) {
       wire?.forth.sever();
       after(ms, () => wire?.reset?.());
@@ -79,7 +79,7 @@ export const EFFECTS: readonly Effect[] = [
     kind: "loss",
     durationMs: RESET,
     fits: mayBreak,
-    text: (call) => `loses the response to ${call}`,
+    text: (call) => `sends ${call}, but the response is lost`,
     strike({ wire, ms, after }) {
       wire?.back.sever();
       after(ms, () => wire?.reset?.());
@@ -99,14 +99,14 @@ export const EFFECTS: readonly Effect[] = [
     kind: "delay",
     durationMs: LATE,
     fits: hasWire,
-    text: (call, duration) => `has the request of ${call} delayed by ${duration}`,
+    text: (call, duration) => `sends ${call}, but the request is delayed by ${duration}`,
     strike: ({ wire, ms }) => wire?.forth.delay(ms),
   },
   {
     kind: "delay",
     durationMs: LATE,
     fits: hasWire,
-    text: (call, duration) => `has the response to ${call} delayed by ${duration}`,
+    text: (call, duration) => `sends ${call}, but the response is delayed by ${duration}`,
     strike: ({ wire, ms }) => wire?.back.delay(ms),
   },
   {
@@ -151,7 +151,7 @@ export const EFFECTS: readonly Effect[] = [
     kind: "compact",
     durationMs: { from: 200, to: 750 },
     fits: ({ rpc }) => rpc === "Range" || rpc === "Watch",
-    text: (call, duration) => `has the request of ${call} delayed by ${duration}`,
+    text: (call, duration) => `sends ${call}, but the request is delayed by ${duration}`,
     strike({ wire, ms, compactLate }) {
       wire?.forth.delay(ms);
       compactLate();

@@ -30,13 +30,14 @@ const REMEDIES: readonly { readonly frame: RegExp; readonly remedy: string }[] =
   {
     frame: /node:(_http_(agent|client)|https?):/,
     remedy:
-      'Only the global fetch is simulated as an HTTP client; axios uses it with the option adapter: "fetch". Answer it ' +
-      "with sim.service(host, { fetch }). If a library can't use fetch, replace the library with a fake from sim.service().",
+      'Only the global fetch is simulated as an HTTP client; axios uses it with the option adapter: "fetch". ' +
+      "Handle it with sim.service(host, { fetch }). If a library can't use fetch, replace the library with a fake " +
+      "from sim.service().",
   },
 ];
 const OF_SOCKETS =
   "Sockets aren't simulated. Replace the code or library that uses them with a fake from sim.service().";
-const OF_SERVERS = "Only a server of node:http can listen in a simulation, without TLS or HTTP/2.";
+const OF_SERVERS = "Only a node:http server can listen in a simulation, without TLS or HTTP/2.";
 
 export function refuseRealNetwork(patches: Patches): void {
   const guard = (owner: object, names: readonly string[], { deed, remedy, isReal }: Guard): void => {

@@ -30,7 +30,7 @@ interface RealWork extends Refusal {
 
 export const USE_A_FAKE = "Replace it with a fake from sim.service().";
 const COPIES_STAY_REAL =
-  "A function that was copied before the run stays real, as with promisify() at the top of a module that the test " +
+  "A function reference saved before the run stays real, as with promisify() at the top of a module that the test " +
   "imports, and under Jest so does a named import. Give sim.app an entry file, so that the app loads that module itself.";
 
 /** The first match of a type decides. Pipes, terminals and writes are missing on purpose: `console.log` uses them. */
@@ -49,11 +49,11 @@ const REAL_WORK: readonly RealWork[] = [
     types: /^(Timeout|Immediate)$/,
     except: /node:(net|_http_\w+|internal\/http\/\w+):/, // the timeouts of an HTTP server
     deed: "started a real timer",
-    remedy: "Call the global timers. Copies from before the run stay real, and under Jest so do imports.",
+    remedy: "Call the global timers. References saved before the run, and imports under Jest, aren't simulated.",
   },
   {
     types: /^(RANDOM\w+|KEY\w*GEN)REQUEST$/,
-    deed: "drew real random bytes",
+    deed: "generated real random bytes",
     remedy: "Use Math.random or the global crypto.getRandomValues, and generate keys before simulate().",
   },
   {
@@ -118,7 +118,7 @@ function realWorkError(
   const caller = callerIn(frames);
   const place = caller && placeOf(caller);
   const subject = kind === "test" ? "the test" : `the ${kind} ${name}`;
-  const where = place === undefined ? "in a callback of Node, whose caller is unknown" : `at ${place}`;
+  const where = place === undefined ? "in a Node.js callback, whose caller is unknown" : `at ${place}`;
   const error = new RealWorkError(`${subject} ${deed} ${where}\n${remedy}`);
   error.stack = [String(error), ...(callers.length > 0 ? callers : frames)].join("\n");
   return error;

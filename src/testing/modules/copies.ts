@@ -32,8 +32,9 @@ function noteOnCopies(files: ModuleFiles): string | undefined {
   if (names.length === 0) return undefined;
   const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
   return (
-    `the test has loaded ${names.slice(0, NAMED_MAX).join(", ")}${more}, but each app loads its own copy, with other ` +
-    "variables and classes. If the test relies on them, observe the app through sim.service() or sim.client() instead"
+    `the test has loaded ${names.slice(0, NAMED_MAX).join(", ")}${more}, but each app loads its own copy, ` +
+    "with separate variables and classes. If the test relies on them, observe the app through sim.service() or " +
+    "sim.client() instead"
   );
 }
 

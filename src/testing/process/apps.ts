@@ -127,7 +127,7 @@ export class Apps {
     if (sharedFile !== undefined)
       warnOnce(
         `keelson/testing: chaos doesn't stop apps that handle SIGTERM in ${path.relative("", sharedFile)}`,
-        () => ', whose variables all apps share; give sim.app an entry file, or list "stop" among the kinds of chaos',
+        () => ', whose variables all apps share; give sim.app an entry file, or list "stop" in the kinds of sim.chaos',
       );
     return sharedFile === undefined;
   }
@@ -226,7 +226,7 @@ function entryFile(app: string, given: string | URL): string {
   try {
     return realpathSync(file);
   } catch (cause) {
-    throw new TypeError(`the main of the app ${app} must be a function or an entry file, but ${file} doesn't exist`, {
+    throw new TypeError(`the entry point of the app ${app} must be a function or an entry file, but ${file} doesn't exist`, {
       cause,
     });
   }

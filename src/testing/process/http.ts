@@ -88,7 +88,7 @@ export class VirtualHttp {
       this.#hosts.get(own) ?? this.#hosts.get(`${hostname}:${port || 80}`) ?? this.#hosts.get(hostname);
     const isApp = this.#run.processes.some(({ name, kind }) => kind === "app" && name.toLowerCase() === hostname);
     if (find() === undefined && !isApp)
-      refuse(caller, frames, `Answer it with sim.service("${hostname}", { fetch: (request) => new Response() }).`);
+      refuse(caller, frames, `Handle it with sim.service("${hostname}", { fetch: (request) => new Response() }).`);
 
     const request = { method, url, ...(await messageOf(given)) };
     const invoke = async (): Promise<HttpResponse> => {

@@ -41,7 +41,7 @@ export function callSubtle(method: string, args: readonly unknown[]): unknown {
   if (answer === undefined) {
     thread = undefined; // a late answer must not reach the next call
     port.close();
-    throw new Error(`crypto.subtle.${method} hasn't ended after ${ANSWER_MS_MAX} ms of real time`);
+    throw new Error(`crypto.subtle.${method} did not finish within ${ANSWER_MS_MAX} ms of real time`);
   }
   if ("result" in answer) return answer.result;
   throw typeof answer.code === "string" ? Object.assign(answer.error, { code: answer.code }) : answer.error;

@@ -12,7 +12,7 @@ export function electSimulations(): void {
       sim.app(name, async ({ client }) => {
         let isRunning = false;
         const duty = async ({ signal, revision, held }: Turn): Promise<void> => {
-          assert.ok(!isRunning, "one call runs two duties");
+          assert.ok(!isRunning, "one elect call runs two callbacks concurrently");
           assert.ok(revision > newest, "a fencing token didn't grow");
           [isRunning, newest] = [true, revision];
           for (let step = 0; step < 4; step++) {
@@ -49,7 +49,7 @@ export function electSimulations(): void {
     assert.deepEqual(results.sort(), [2, 3]);
   });
 
-  testInVirtualTime("a cancelled duty that ignores its signal keeps the lock beyond the TTL", async (sim) => {
+  testInVirtualTime("a cancelled callback that ignores its signal keeps the lock beyond the TTL", async (sim) => {
     const client = sim.client();
     const cancel = new AbortController();
     const log: string[] = [];

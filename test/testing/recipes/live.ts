@@ -13,8 +13,8 @@ const KEYS = 40;
 const INVALID = "invalid";
 
 export function liveSimulations(): void {
-  testUnderRandomFaults("the map equals the prefix at its revision, also with compactions", async (sim) => {
-    /** By revision, from that of the empty store. The writer adds a state before it sends the write. */
+  testUnderRandomFaults("a live map matches the store at its revision, despite compactions", async (sim) => {
+    /** The expected state at each revision. The writer adds a state before it sends the write. */
     const states: State[] = [new Map(), new Map()];
     const maps = new Map<string, Live>();
     for (const name of ["web1", "web2"]) {
@@ -36,7 +36,7 @@ export function liveSimulations(): void {
 
   for (const isWatching of [true, false]) {
     testInVirtualTime(
-      `it outlasts a long outage ${isWatching ? "of its watch" : "just after its read"}`,
+      `a live map survives a long outage ${isWatching ? "of its watch" : "just after its read"}`,
       async (sim) => {
         const client = sim.client();
         await client.put("a", "1");

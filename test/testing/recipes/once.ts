@@ -50,7 +50,7 @@ export function onceSimulations(): void {
   });
 
   for (const ifInterrupted of ["skip", "rerun"] as const) {
-    testInVirtualTime(`${ifInterrupted}: without a quorum it waits; keepSeconds counts from the claim`, async (sim) => {
+    testInVirtualTime(`${ifInterrupted}: once waits for a quorum; keepSeconds counts from the claim`, async (sim) => {
       const client = sim.client();
       const call = async (signal?: AbortSignal) =>
         (await client.once("k", () => {}, { ifInterrupted, keepSeconds: 20, signal })).ran;
@@ -72,7 +72,7 @@ export function onceSimulations(): void {
     ["rerun", "crash", ["other: true after the TTL", "runner: false"]],
     ["rerun", "pause", ["other: true after the TTL", "finishes, aborted: true", "runner: true"]],
   ] as const) {
-    testInVirtualTime(`${ifInterrupted}: a ${kind} of the runner`, async (sim) => {
+    testInVirtualTime(`once in ${ifInterrupted} mode handles a ${kind} of the app that runs the job`, async (sim) => {
       const log: string[] = [];
       const note = (name: string, { ran }: OnceResult<void>, when = "") => log.push(`${name}: ${ran}${when}`);
       let hasStarted = false;

@@ -12,7 +12,7 @@ const FEW = { seeds: 6 };
 
 export function schedulerSimulations(): void {
   testUnderRandomFaults(
-    "node-cron",
+    "node-cron with once runs a job once per period across replicas",
     (sim) => {
       cron.getTasks().clear(); // a variable of its module, which outlives a seed
       return expectOneRunPerPeriod(sim, (client, job) => {
@@ -25,7 +25,7 @@ export function schedulerSimulations(): void {
   );
 
   testUnderRandomFaults(
-    "croner",
+    "croner with once runs a job once per period across replicas",
     (sim) =>
       expectOneRunPerPeriod(sim, (client, job) => {
         new Cron(PATTERN, async () => {

@@ -16,18 +16,18 @@ const runApp = (main) =>
     return sim.sleep(2000);
   });
 
-test("fastify's logger and node-cron pass", async () => {
+test("fastify's logger and node-cron run in a simulation without warnings", async () => {
   await runApp(() => fastify({ logger: true }).inject("/"));
   await runApp(({ client }) => cron.schedule("* * * * * *", () => client.put("tick", "now")));
   assert.deepEqual(warnings, []);
 });
 
-test("ids that don't repeat pass, with a warning that names their library and line", async () => {
+test("nondeterministic IDs from a shared library cause a warning with the library and line", async () => {
   await runApp(({ client }) => client.put(`orders/${nanoid()}`, v7()));
   assert.match(warnings.join(), /a replay may differ.*nanoid.*put "orders\/.*shared-libraries\.spec\.js:\d+/s);
 });
 
-test("other state still fails the test", async () => {
+test("shared state other than library IDs is reported as nondeterminism", async () => {
   let runs = 0;
   await assert.rejects(
     runApp(({ client }) => client.put("runs", `order-${runs++}`)),

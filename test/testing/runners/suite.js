@@ -9,12 +9,12 @@ import { simulate } from "keelson/testing";
 export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
   let hash;
 
-  test("a seed has a hash", async () => {
+  test("simulate reports the hash of a seed", async () => {
     hash = await hashOfSeed();
     writeFileSync(`${runner}.hash`, hash);
   });
 
-  test("the runner's fake timers don't change it", async () => {
+  test("the test runner's fake timers don't change the hash of a seed", async () => {
     useFakeTimers();
     assert.deepEqual(await hashOfSeed().finally(useRealTimers), hash);
   });
@@ -27,7 +27,7 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
     assert.match(error.message, /^seed 1 fails.*planted.*KEELSON_SEED=1 /s);
   });
 
-  test("apps get the classes of the main entry, and may log", () =>
+  test("simulated code uses the classes exported by keelson, and can log", () =>
     simulate({ seeds: 1 }, async (sim) => {
       const client = sim.client();
       assert.ok(client instanceof Client);
@@ -35,7 +35,7 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
       console.log("a line from simulated code");
     }));
 
-  test("the waiter of a lock gets it, although its member has crashed", () =>
+  test("a waiter acquires a lock after its member has crashed", () =>
     simulate({ seeds: 1, limitMs: 20_000 }, async (sim) => {
       const lock = await sim.client().lock("lock");
       const waiter = sim.client().lock("lock");
@@ -46,13 +46,13 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
       await waiter;
     }));
 
-  test("real I/O is named with its line", async () => {
+  test("real I/O is reported with its source line", async () => {
     const error = await simulate({ seeds: 1 }, () => writeFile("scratch", "")).catch((error) => error);
     const line = /used the real file system at .*suite\.js:(\d+)/.exec(error.message)?.[1];
     assert.match(readFileSync("suite.js", "utf8").split("\n")[line - 1] ?? error.message, /writeFile\("scratch/);
   });
 
-  test("each life of an entry file has its own modules, and simulated libraries", () =>
+  test("each start of an entry file gets fresh modules, and its libraries use virtual time", () =>
     simulate({ seeds: 2 }, async (sim) => {
       for (const name of ["a", "b"]) sim.app(name, "app.js");
       const ask = async (name) => (await (await fetch(`http://${name}:3000/`)).json()).count;
@@ -65,7 +65,7 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
       assert.match((await sim.client().getKey("tick")).text, /^2030-/);
     }));
 
-  test("nothing stays replaced", async () => {
+  test("simulate restores the globals that it replaced", async () => {
     const globals = () => [setTimeout, setImmediate, Date, Date.now, Math.random, performance.now, crypto.randomUUID];
     const before = globals();
     await simulate({ seeds: 1 }, () => undefined);
