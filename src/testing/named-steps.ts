@@ -43,7 +43,7 @@ interface Subject {
  * plain word, and finally a number.
  */
 export function namedSteps(steps: readonly Step[], message: string): Named | undefined {
-  const keys = longestFirst(keysOf(steps)).filter((key) => /\p{L}/u.test(key) && standsIn(key, message));
+  const keys = longestFirst(keysOf(steps)).filter((key) => /\p{L}/u.test(key) && containsWholeKey(key, message));
   const processes = new Set(steps.map(({ process }) => process));
   const words = longestFirst(new Set(wordsOf(message))).filter((word) => /[\d/]/.test(word) && !processes.has(word));
   const isPlain = (key: string): boolean => /^\p{L}+$/u.test(key);
@@ -85,7 +85,7 @@ function isNumber(word: string): boolean {
 }
 
 /** Whether the message contains the whole key. "jobs/7" matches neither "jobs/70" nor "jobs/7/owner". */
-function standsIn(key: string, message: string): boolean {
+function containsWholeKey(key: string, message: string): boolean {
   return message.includes(key) && new RegExp(`(?<![\\w-]|\\w[./:])${escaped(key)}(?![\\w-]|[./:]\\w)`).test(message);
 }
 

@@ -37,7 +37,7 @@ function runApp(main: () => unknown): Promise<void> {
   });
 }
 
-const REAL: readonly (readonly [call: string, deed: string, main: () => unknown])[] = [
+const REAL: readonly (readonly [call: string, action: string, main: () => unknown])[] = [
   ["writeFile", "used the real file system", () => writeFile(scratch, "")],
   ["a FileHandle", "used the real file system", async () => (await open(import.meta.filename)).close()],
   ["a copy of readFile", "used the real file system", () => copies.readFile(import.meta.filename)],
@@ -57,11 +57,11 @@ const REAL: readonly (readonly [call: string, deed: string, main: () => unknown]
   ["an early client", "used a client that was created before the run,", () => early.client.put("a", "b").catch(ignore)],
 ];
 
-for (const [call, deed, main] of REAL) {
+for (const [call, action, main] of REAL) {
   test(`the guard against unsimulated work reports the source line of ${call}`, async () => {
     const line = lines.findIndex((text) => text.startsWith(`  ["${call}",`)) + 1;
     await assert.rejects(runApp(main), ({ message }: Error) => {
-      assert.ok(message.includes(`the app w ${deed} at ${import.meta.url}:${line}:`), message);
+      assert.ok(message.includes(`the app w ${action} at ${import.meta.url}:${line}:`), message);
       return true;
     });
   });

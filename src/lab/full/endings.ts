@@ -2,7 +2,7 @@
 // of each error's text, its status code, and whether the write may have been applied.
 import type { RpcCode } from "../../client/index.ts";
 
-export interface Ending {
+export interface CallErrorSpec {
   readonly text: RegExp;
   readonly code: RpcCode;
   /**
@@ -11,7 +11,7 @@ export interface Ending {
   readonly outcome: "not applied" | "unknown" | "either";
 }
 
-export const ENDINGS = {
+export const CALL_ERRORS = {
   // The client and its connection.
   "deadline exceeded": { text: /^context deadline exceeded$/, code: "deadline-exceeded", outcome: "unknown" },
   cancelled: { text: /^the program gave up waiting/, code: "cancelled", outcome: "either" },
@@ -66,21 +66,21 @@ export const ENDINGS = {
   "session expired": { text: /session is expired$/, code: "unknown", outcome: "either" },
   "candidate doesn't lead": refusal("unknown", /^election: not leader$/),
   "election without a leader": refusal("unknown", /^election: no leader$/),
-} as const satisfies Record<string, Ending>;
+} as const satisfies Record<string, CallErrorSpec>;
 
-export type EndingName = keyof typeof ENDINGS;
+export type CallErrorName = keyof typeof CALL_ERRORS;
 
-export const ENDING_NAMES = Object.keys(ENDINGS) as readonly EndingName[];
+export const CALL_ERROR_NAMES = Object.keys(CALL_ERRORS) as readonly CallErrorName[];
 
 /** Identifies an error by its message. Returns undefined if the table has no matching entry. */
-export function findEnding({ message }: { readonly message: string }): EndingName | undefined {
-  return ENDING_NAMES.find((name) => ENDINGS[name].text.test(message));
+export function findCallError({ message }: { readonly message: string }): CallErrorName | undefined {
+  return CALL_ERROR_NAMES.find((name) => CALL_ERRORS[name].text.test(message));
 }
 
-function refusal(code: RpcCode, text: RegExp): Ending {
+function refusal(code: RpcCode, text: RegExp): CallErrorSpec {
   return { text, code, outcome: "not applied" };
 }
 
-function outage(text: RegExp): Ending {
+function outage(text: RegExp): CallErrorSpec {
   return { text, code: "unavailable", outcome: "unknown" };
 }

@@ -156,7 +156,7 @@ export interface RoleLoan {
 }
 
 /** An unauthorized call that a member served instead of rejecting. */
-export interface Trespass {
+export interface UnauthorizedCall {
   readonly caller: string;
   readonly action: string;
   readonly member: string;
@@ -241,7 +241,7 @@ export class RunEvidence {
   readonly predictions: Prediction[] = [];
   readonly strayErrors: StrayError[] = [];
   readonly loans: RoleLoan[] = [];
-  readonly trespasses: Trespass[] = [];
+  readonly unauthorizedCalls: UnauthorizedCall[] = [];
   /** For each activity that must recover after the faults, the start time of its latest successful request. */
   readonly servedAt = new Map<string, number>();
   /** The highest revision that the operator has asked to compact. */

@@ -14,14 +14,14 @@ import { noteRange } from "./workloads/answers.ts";
 import { startApp } from "./workloads/app.ts";
 import { contendFor } from "./workloads/contention.ts";
 import { inflictFaults } from "./workloads/faults.ts";
-import { readFreshly } from "./workloads/fresh-reads.ts";
+import { raceReadsWithWrites } from "./workloads/fresh-reads.ts";
 import { DRAWN_TTL_SECONDS_MAX, putDataUnderNames } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { REGISTERS } from "./workloads/registers.ts";
 import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
 import { holdOnFailingLink } from "./workloads/stranded.ts";
-import { trespassByRpcs, trespassOnAll, useExpiredToken } from "./workloads/trespasser.ts";
+import { tryUnauthorizedRpcs, runUnauthorizedCalls, useExpiredToken } from "./workloads/unauthorized-calls.ts";
 import { witness } from "./workloads/watches.ts";
 import { putWideBatch } from "./workloads/wide-batch.ts";
 
@@ -73,7 +73,7 @@ function startWorkloads(stage: RunStage): void {
   stage.start("the operator", () => operate(stage));
   if (plan.hasAdmin)
     run.spawn({ name: "admin", kind: "test", boot: () => stage.start("the admin", () => administer(stage)) });
-  if (plan.hasFreshReads) stage.start("the fresh reads", () => readFreshly(stage));
+  if (plan.hasFreshReads) stage.start("the fresh reads", () => raceReadsWithWrites(stage));
   if (plan.hasFailingLink) stage.start("the lease behind a failing link", () => holdOnFailingLink(stage));
   if (plan.hasReleasedLocks) stage.start(RELEASES, () => releaseDuringFaults(stage));
   if (plan.hasWideBatch) stage.start("the wide batch", () => stage.unlessFailed(putWideBatch(stage)));
@@ -82,7 +82,7 @@ function startWorkloads(stage: RunStage): void {
   if (tokenTtlMs !== undefined)
     stage.start("the expired token", () => stage.unlessFailed(useExpiredToken(stage, tokenTtlMs)));
   stage.start(REPLACEMENTS, () => replaceMembers(stage));
-  if (plan.hasAuth) stage.start("the unauthorized calls", () => trespassOnAll(stage));
+  if (plan.hasAuth) stage.start("the unauthorized calls", () => runUnauthorizedCalls(stage));
   for (const app of plan.apps) startApp(stage, app);
 }
 
@@ -156,7 +156,7 @@ async function readStore(stage: RunStage, member: string): Promise<number> {
 
 /** Disables authentication, and checks that a client still works although members now reject its token. */
 async function endAuth(stage: RunStage): Promise<void> {
-  await trespassByRpcs(stage, stage.run.random("last member").pick(stage.run.members));
+  await tryUnauthorizedRpcs(stage, stage.run.random("last member").pick(stage.run.members));
   if (!stage.plan.hasAdmin) return;
   await using client = stage.connect("root");
   await client.auth.disable();

@@ -2,7 +2,7 @@
 // another process resolved a promise that the app was awaiting.
 import { type Client, type RpcCode, RpcError } from "../../client/index.ts";
 import { CONNECTION_FAULTS, type SeedRun } from "../engine/index.ts";
-import { ENDING_NAMES, type EndingName, findEnding } from "./endings.ts";
+import { CALL_ERROR_NAMES, type CallErrorName, findCallError } from "./endings.ts";
 import { type FailedCall, RunEvidence } from "./evidence.ts";
 import type { RunPlan, Shortage } from "./plan.ts";
 import { ClientTraffic, type TrafficOptions } from "./traffic.ts";
@@ -65,7 +65,7 @@ const SITUATIONS = [
   "jumps that a member had no time to note",
   "restarts of all members",
   ...CONNECTION_FAULTS,
-  ...ENDING_NAMES.map((name) => `failed: ${name}` as const),
+  ...CALL_ERROR_NAMES.map((name) => `failed: ${name}` as const),
   "failed: another error",
 ] as const;
 
@@ -73,9 +73,9 @@ const SITUATIONS = [
 export const LONG_TTL_SECONDS = 1000;
 
 /** A status code, which matches all errors with that code, or the name of one specific error. */
-export type ExpectedError = RpcCode | EndingName;
+export type ExpectedError = RpcCode | CallErrorName;
 
-const SHORTAGE_ERRORS: Readonly<Record<Shortage, EndingName>> = {
+const SHORTAGE_ERRORS: Readonly<Record<Shortage, CallErrorName>> = {
   proposals: "too many requests",
   quota: "no space",
   NOSPACE: "no space",
@@ -101,7 +101,7 @@ export class RunStage {
   readonly evidence = new RunEvidence();
   readonly counts = noSituations();
   /** The initial members, and the members that will replace some of them. */
-  readonly founders: readonly string[];
+  readonly initialMembers: readonly string[];
   readonly joiners: readonly string[];
   /** The activities that the end of the run waits for. */
   readonly unfinished = new Set<string>();
@@ -116,15 +116,15 @@ export class RunStage {
       failed: (call) => this.#noteFailure(call),
       reset: () => this.counts["connections reset"]++,
     });
-    this.founders = [...run.members];
-    this.joiners = Array.from({ length: plan.replacements }, (_, at) => `m${this.founders.length + at + 1}`);
+    this.initialMembers = [...run.members];
+    this.joiners = Array.from({ length: plan.replacements }, (_, at) => `m${this.initialMembers.length + at + 1}`);
   }
 
   /** Creates a client in the calling process. By default, its endpoints include the members that haven't joined yet. */
   connect(
     user: RunUser | undefined,
     {
-      members = [...this.founders, ...this.joiners],
+      members = [...this.initialMembers, ...this.joiners],
       ...options
     }: { members?: readonly string[] } & TrafficOptions = {},
   ): Client {
@@ -135,30 +135,30 @@ export class RunStage {
 
   #noteFailure(call: FailedCall): void {
     this.evidence.failures.push(call);
-    this.counts[`failed: ${findEnding(call) ?? "another error"}`]++;
+    this.counts[`failed: ${findCallError(call) ?? "another error"}`]++;
     if (call.isIndeterminate) this.counts["requests of unknown outcome, of any service"]++;
   }
 
   /**
    * The expected errors of a stream that a workload opens directly. Unlike a call, it is not retried with a new token.
    */
-  get streamRefusals(): readonly ExpectedError[] {
+  get expectedStreamErrors(): readonly ExpectedError[] {
     return this.plan.tokenTtlMs === undefined ? [] : ["invalid token"];
   }
 
   /** Returns true if the call fails with the given error, and false if it succeeds. Other errors are rethrown. */
-  async isRefused(call: Promise<unknown>, refusal: EndingName): Promise<boolean> {
+  async isRefused(call: Promise<unknown>, refusal: CallErrorName): Promise<boolean> {
     try {
       await call;
       return false;
     } catch (error) {
-      if (error instanceof RpcError && findEnding(error) === refusal) return true;
+      if (error instanceof RpcError && findCallError(error) === refusal) return true;
       throw error;
     }
   }
 
   /** Expects a call to fail with the given error, unless a fault makes it fail first. */
-  async expectRefusal(subject: string, call: Promise<unknown>, refusal: EndingName): Promise<void> {
+  async expectRejection(subject: string, call: Promise<unknown>, refusal: CallErrorName): Promise<void> {
     const isRefused = await this.unlessFailed(this.isRefused(call, refusal));
     if (isRefused !== undefined) this.predict(`whether ${subject} is rejected`, isRefused, true);
   }
@@ -183,7 +183,7 @@ export class RunStage {
     const explained = [...expected];
     if (!isCalm) explained.push(...FAULT_CODES);
     if (shortage !== undefined) explained.push(SHORTAGE_ERRORS[shortage]);
-    const ending = findEnding(error);
+    const ending = findCallError(error);
     if (explained.some((each) => each === error.code || each === ending)) return;
     const text = `${error.call ?? "a call"} failed with ${error.code}: ${error.message}`;
     this.evidence.strayErrors.push({ text, at: this.run.nowMs });

@@ -9,13 +9,13 @@ import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
 import { durationText, OPERATOR, type Step } from "../calls/step.ts";
 import type { Apps } from "../process/apps.ts";
 import type { Connections } from "../process/connections.ts";
-import { type Drawn, Draws } from "./draws.ts";
+import { type ChosenFault, FaultChooser } from "./draws.ts";
 import type { AnyKind } from "./effects.ts";
 
 export const CHAOS_KINDS: readonly AnyKind[] = [...FAULT_KINDS, "loss", "delay", "outage", "lag", "compact", "stop"];
 
 /** Faults by their identity. */
-export type AimedFaults = ReadonlyMap<string, Drawn>;
+export type AimedFaults = ReadonlyMap<string, ChosenFault>;
 
 export interface ChaosPlan {
   readonly seed: number;
@@ -42,7 +42,7 @@ interface Parts {
 /** One call of `chaos`. */
 interface Period {
   readonly apps: ReadonlySet<string>;
-  readonly draws: Draws;
+  readonly draws: FaultChooser;
   readonly mayCompact: boolean;
   /** The test has listed the fault kinds. */
   readonly isListed: boolean;
@@ -56,7 +56,7 @@ const TICK_MS = 500;
 const COMPACTION_MS = 100;
 
 export class Chaos {
-  readonly struck = new Map<string, Drawn>();
+  readonly struck = new Map<string, ChosenFault>();
   /** The number of calls of `chaos`. */
   periods = 0;
   hasCompacted = false;
@@ -93,12 +93,12 @@ export class Chaos {
     const random = run.random(`aimed/${this.periods++}`);
     const period = {
       apps: new Set(apps.map(({ name }) => name)),
-      draws: new Draws(random, this.#log, {
+      draws: new FaultChooser(random, this.#log, {
         seed,
         kinds: kinds.filter((kind) => kind === (onlyKind ?? kind)),
         ms,
         mayOverrun: overrun !== "never",
-        mayStop: (app) => !this.#apps.isStopping(app) && (listed !== undefined || this.#apps.invitesStop(app)),
+        mayStop: (app) => !this.#apps.isStopping(app) && (listed !== undefined || this.#apps.shouldStopByDefault(app)),
       }),
       mayCompact: kinds.includes("compact") && !withoutCompaction,
       isListed: listed !== undefined,
@@ -144,7 +144,7 @@ export class Chaos {
     this.#apps.stop(app, { graceMs, isListed, onRestart: () => (fault.endMs = this.#run.nowMs) });
   }
 
-  #strike({ effect, mayOverrun, ms: drawnMs }: Drawn, point: Point, period: Period): void {
+  #strike({ effect, mayOverrun, ms: drawnMs }: ChosenFault, point: Point, period: Period): void {
     const run = this.#run;
     const { app, call } = point;
     const leftMs = Math.floor(period.untilMs - run.nowMs);

@@ -12,7 +12,7 @@ import { drawDuration, type Incarnation } from "../../lab/engine/index.ts";
 import type { CallLog, Point } from "../calls/call-log.ts";
 import { type AnyKind, EFFECTS, type Effect, GRACE_MS } from "./effects.ts";
 
-export interface Drawn {
+export interface ChosenFault {
   readonly effect: Effect;
   readonly ms: number;
   /** Whether the fault may outlast the duration of `chaos`, which then waits for it. */
@@ -61,7 +61,7 @@ const FIRST_OUTAGE = { from: 0.03, within: 0.25 };
  */
 const OUTAGE_CHANCE = { holder: 0.15, bystander: 0.02 };
 
-export class Draws {
+export class FaultChooser {
   readonly #random: Prng;
   readonly #log: CallLog;
   readonly #options: DrawOptions;
@@ -89,7 +89,7 @@ export class Draws {
    * Returns the fault to inject at a point, if any. `name` identifies the point across all apps, and `leftMs` is the
    * remaining duration of `chaos`.
    */
-  at(point: Point, { name, leftMs }: { readonly name: string; readonly leftMs: number }): Drawn | undefined {
+  at(point: Point, { name, leftMs }: { readonly name: string; readonly leftMs: number }): ChosenFault | undefined {
     const visits = this.#visits.get(name) ?? { count: 0, lastMs: point.app.now(), struck: new Map<Effect, number>() };
     this.#visits.set(name, visits);
     const share = (point.app.now() - visits.lastMs) / (this.#gapMs * this.#visits.size);
@@ -152,7 +152,7 @@ export class Draws {
     return phase === "request" && this.#locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
   }
 
-  #draw(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
+  #draw(effect: Effect, point: Point, leftMs: number): ChosenFault | undefined {
     if (effect.kind === "outage") return this.#outage(effect, point, leftMs);
     if (effect.kind !== "stop") return this.#plain(effect);
     // An application may rely on its full grace period, so stop it only if that period fits into the remaining time.
@@ -160,11 +160,11 @@ export class Draws {
     return ms <= leftMs ? { effect, ms, mayOverrun: false } : undefined;
   }
 
-  #plain(effect: Effect): Drawn {
+  #plain(effect: Effect): ChosenFault {
     return { effect, ms: drawDuration(this.#random, effect.durationMs), mayOverrun: false };
   }
 
-  #outage(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
+  #outage(effect: Effect, point: Point, leftMs: number): ChosenFault | undefined {
     if (leftMs > this.#nextOutageLeftMs) return undefined;
     const own = this.#locksOf(point.app);
     const isAtWork = this.#isAtWork(point);
@@ -182,7 +182,7 @@ export class Draws {
   /**
    * Returns an outage that outlasts one of the TTLs. It may prolong `chaos` only if the TTL exceeds half its duration.
    */
-  #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): Drawn | undefined {
+  #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): ChosenFault | undefined {
     const { ms, mayOverrun } = this.#options;
     const isLong = (ttlMs: number): boolean =>
       mayOverrun && ttlMs > ms / 2 && ttlMs <= OVERRUN_TTL_MS_MAX && this.#mayExpire(ttlMs);

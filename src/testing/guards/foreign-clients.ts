@@ -21,8 +21,8 @@ export function refuseForeignClients(patches: Patches): void {
           const caller = currentIncarnation();
           const { simulatedIn } = this as Connection;
           if (caller === undefined || caller.isDead || simulatedIn === environment) return original.apply(this, args);
-          const deed = `used a client that was created ${simulatedIn ? "in an earlier run" : "before the run"}`;
-          return refuseWork(caller, { deed: `${deed},`, remedy: REMEDY }, framesBelow(guarded));
+          const action = `used a client that was created ${simulatedIn ? "in an earlier run" : "before the run"}`;
+          return refuseWork(caller, { action: `${action},`, remedy: REMEDY }, framesBelow(guarded));
         },
     );
 }

@@ -10,7 +10,7 @@ import { framesBelow } from "../frames.ts";
 import { refuseWork, USE_A_FAKE } from "./real-work.ts";
 
 interface Guard {
-  readonly deed: string;
+  readonly action: string;
   /** Defaults to the advice for the library that makes the call. */
   readonly remedy?: string;
   readonly isReal?: (receiver: never) => boolean;
@@ -40,7 +40,7 @@ const OF_SOCKETS =
 const OF_SERVERS = "Only a node:http server can listen in a simulation, without TLS or HTTP/2.";
 
 export function refuseRealNetwork(patches: Patches): void {
-  const guard = (owner: object, names: readonly string[], { deed, remedy, isReal }: Guard): void => {
+  const guard = (owner: object, names: readonly string[], { action, remedy, isReal }: Guard): void => {
     for (const name of names)
       patches.wrap(
         owner as Record<string, unknown>,
@@ -50,32 +50,32 @@ export function refuseRealNetwork(patches: Patches): void {
             const caller = currentIncarnation();
             if (caller === undefined || isReal?.(this as never) === false) return original.apply(this, args);
             const frames = framesBelow(guarded);
-            return refuseWork(caller, { deed, remedy: remedy ?? remedyFor(frames) }, frames);
+            return refuseWork(caller, { action, remedy: remedy ?? remedyFor(frames) }, frames);
           },
       );
   };
-  guard(net.Socket.prototype, ["connect"], { deed: SOCKET });
-  guard(net.Server.prototype, ["listen"], { deed: SOCKET, remedy: OF_SERVERS });
-  guard(dgram.Socket.prototype, ["bind", "connect", "send"], { deed: SOCKET });
+  guard(net.Socket.prototype, ["connect"], { action: SOCKET });
+  guard(net.Server.prototype, ["listen"], { action: SOCKET, remedy: OF_SERVERS });
+  guard(dgram.Socket.prototype, ["bind", "connect", "send"], { action: SOCKET });
   // Connections from before the run. Standard output may be a socket, too, but has no port.
   guard(net.Socket.prototype, ["write", "end"], {
-    deed: SOCKET,
+    action: SOCKET,
     isReal: (socket: net.Socket) => socket.remotePort !== undefined,
   });
-  guard(http.Agent.prototype, ["reuseSocket"], { deed: SOCKET });
-  guard(ChildProcess.prototype, ["spawn"], { deed: "started a real process or thread", remedy: USE_A_FAKE });
+  guard(http.Agent.prototype, ["reuseSocket"], { action: SOCKET });
+  guard(ChildProcess.prototype, ["spawn"], { action: "started a real process or thread", remedy: USE_A_FAKE });
   for (const owner of [dns, dns.promises, dns.Resolver.prototype, dns.promises.Resolver.prototype])
     guard(
       owner,
       Object.getOwnPropertyNames(owner).filter((name) => /^(lookup|resolve|reverse)/.test(name)),
-      { deed: LOOKUP },
+      { action: LOOKUP },
     );
   answerLocalhost(patches);
 }
 
 /** Fails the seed because the caller used a real socket. */
 export function refuse(caller: Incarnation, frames: readonly string[], remedy: string): never {
-  refuseWork(caller, { deed: SOCKET, remedy }, frames);
+  refuseWork(caller, { action: SOCKET, remedy }, frames);
 }
 
 function remedyFor(frames: readonly string[]): string {

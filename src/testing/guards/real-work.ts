@@ -17,7 +17,7 @@ export class RealWorkError extends Error {
 }
 
 export interface Refusal {
-  readonly deed: string;
+  readonly action: string;
   readonly remedy: string;
 }
 
@@ -37,23 +37,23 @@ const COPIES_STAY_REAL =
 const REAL_WORK: readonly RealWork[] = [
   {
     types: /^FSREQ\w+$/,
-    deed: "used the real file system",
+    action: "used the real file system",
     remedy:
       "Reads such as readFile, stat and createReadStream are simulated, but writes, FileHandle and Dir aren't. Use a " +
       `synchronous function, or a fake from sim.service().\n${COPIES_STAY_REAL}`,
   },
-  { types: /^(FSEVENTWRAP|STATWATCHER)$/, deed: "used the real file system", remedy: USE_A_FAKE },
-  { types: /^(GET\w+INFOREQWRAP|QUERYWRAP)$/, deed: "looked up a real host", remedy: USE_A_FAKE },
-  { types: /^WORKER$/, deed: "started a real process or thread", remedy: USE_A_FAKE },
+  { types: /^(FSEVENTWRAP|STATWATCHER)$/, action: "used the real file system", remedy: USE_A_FAKE },
+  { types: /^(GET\w+INFOREQWRAP|QUERYWRAP)$/, action: "looked up a real host", remedy: USE_A_FAKE },
+  { types: /^WORKER$/, action: "started a real process or thread", remedy: USE_A_FAKE },
   {
     types: /^(Timeout|Immediate)$/,
     except: /node:(net|_http_\w+|internal\/http\/\w+):/, // the timeouts of an HTTP server
-    deed: "started a real timer",
+    action: "started a real timer",
     remedy: "Call the global timers. References saved before the run, and imports under Jest, aren't simulated.",
   },
   {
     types: /^(RANDOM\w+|KEY\w*GEN)REQUEST$/,
-    deed: "generated real random bytes",
+    action: "generated real random bytes",
     remedy: "Use Math.random or the global crypto.getRandomValues, and generate keys before simulate().",
   },
   {
@@ -61,7 +61,7 @@ const REAL_WORK: readonly RealWork[] = [
     // Synchronous calls are repeatable, and have the same resources. The last three functions have both forms under one
     // name.
     except: /Sync\b|OneShot|diffieHellman|capsulate/,
-    deed: "used Node's thread pool",
+    action: "used Node's thread pool",
     remedy: COPIES_STAY_REAL,
   },
 ];
@@ -111,7 +111,7 @@ export function refuseWork(caller: Incarnation, refusal: Refusal, frames: readon
 /** Names the innermost line of the program's own code, or else of a library. */
 function realWorkError(
   { name, kind }: Incarnation,
-  { deed, remedy }: Refusal,
+  { action, remedy }: Refusal,
   frames: readonly string[],
 ): RealWorkError {
   const callers = frames.filter(isOfProgram);
@@ -119,7 +119,7 @@ function realWorkError(
   const place = caller && placeOf(caller);
   const subject = kind === "test" ? "the test" : `the ${kind} ${name}`;
   const where = place === undefined ? "in a Node.js callback, whose caller is unknown" : `at ${place}`;
-  const error = new RealWorkError(`${subject} ${deed} ${where}\n${remedy}`);
+  const error = new RealWorkError(`${subject} ${action} ${where}\n${remedy}`);
   error.stack = [String(error), ...(callers.length > 0 ? callers : frames)].join("\n");
   return error;
 }

@@ -120,7 +120,7 @@ export class Apps {
    * Whether `chaos` should stop an app even if the test did not list "stop". Without a SIGTERM handler, a stop is just
    * another crash. A handler in a shared module might set a flag that stops every other app, restart and seed.
    */
-  invitesStop(app: Incarnation): boolean {
+  shouldStopByDefault(app: Incarnation): boolean {
     const signals = this.#lives.get(app)?.signals;
     if (signals?.handles("SIGTERM") !== true) return false;
     const { sharedFile } = signals;

@@ -9,7 +9,7 @@ import type { ClusterJob } from "../../../src/lab/campaign/job.ts";
 import { reportOf } from "../../../src/lab/campaign/report.ts";
 import type { FailedSeed } from "../../../src/lab/campaign/tally.ts";
 import { provenanceOf } from "../../../src/lab/shards/index.ts";
-import type { Oddity } from "./odd-worker.ts";
+import type { Oddity } from "./failing-worker.ts";
 
 const JOB: ClusterJob = { kind: "cluster", twice: false };
 
@@ -25,7 +25,7 @@ function oddCampaign(options: Pick<CampaignOptions, "seeds"> & Partial<CampaignO
     taskLimitMs: 60_000,
     stopOnFailure: false,
     onFailure: (failed) => told.push(failed),
-    program: fileURLToPath(new URL("odd-worker.ts", import.meta.url)),
+    program: fileURLToPath(new URL("failing-worker.ts", import.meta.url)),
     ...options,
   });
   return { campaign, told };

@@ -27,7 +27,7 @@ import { SeedSet } from "../../../src/lab/campaign/seed-ranges.ts";
 import { Tally } from "../../../src/lab/campaign/tally.ts";
 import { type Provenance, readReportFile, type Shard } from "../../../src/lab/shards/index.ts";
 import { ROOT } from "../../support/repository.ts";
-import { madeUpRun } from "./made-up-runs.ts";
+import { fakeRun } from "./fake-runs.ts";
 import { reportWithoutMachines, summaryWithoutMachines } from "./without-machines.ts";
 
 const CORE: Job = { kind: "cluster", twice: false };
@@ -66,7 +66,7 @@ function tallied(plan: Plan, order = new Prng(1)): CampaignReport {
   const tally = new Tally({ counters: ["never reached"] });
   for (const task of order.shuffle(seeds.flatMap((seed) => paths.map((_, config) => ({ seed, config }))))) {
     const config = paths[task.config];
-    tally.add(task, { report: madeUpRun(job, task), busyMs: order.float(), ...(config !== undefined && { config }) });
+    tally.add(task, { report: fakeRun(job, task), busyMs: order.float(), ...(config !== undefined && { config }) });
   }
   const done = new SeedSet(from > to ? [] : [{ from, to }]);
   const { totals, samples } = tally;
@@ -86,7 +86,7 @@ async function executed(
     stopOnFailure: isCut,
     ...(earlier && { earlier: stateOf(earlier) }),
     onFailure: () => {},
-    program: path.join(import.meta.dirname, "made-up-worker.ts"),
+    program: path.join(import.meta.dirname, "fake-worker.ts"),
   });
   return written(await campaign.run(), plan);
 }
@@ -141,7 +141,7 @@ test("a merged report keeps the 1,000 failures with the lowest seeds", () => {
       .reverse(),
   );
   const seeds = Array.from({ length: 2_200 }, (_, at) => String(at + 1));
-  const failing = seeds.filter((seed) => madeUpRun(CORE, { seed, config: 0 }).failure !== undefined);
+  const failing = seeds.filter((seed) => fakeRun(CORE, { seed, config: 0 }).failure !== undefined);
   assert.ok(failing.length > 1_000);
   assert.equal(whole.totals.failing, failing.length);
   assert.deepEqual(

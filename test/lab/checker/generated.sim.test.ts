@@ -15,7 +15,7 @@ import {
   mutexModel,
   readHistory,
 } from "../../../src/lab/checker/index.ts";
-import { compare, SEED } from "./every-order.ts";
+import { compare, SEED } from "./brute-force.ts";
 
 const LIMITS = { stepsMax: 3_000_000 };
 const nothing = fc.constant(undefined);

@@ -21,7 +21,7 @@ import {
   type SetOutput,
   setModel,
 } from "../../../src/lab/checker/index.ts";
-import { compare } from "./every-order.ts";
+import { compare } from "./brute-force.ts";
 
 const nothing = fc.constant(undefined);
 

@@ -14,7 +14,7 @@ import {
   type TransactionStep,
   transactionsModel,
 } from "../../../src/lab/checker/index.ts";
-import { compare } from "./every-order.ts";
+import { compare } from "./brute-force.ts";
 
 type Store = Readonly<Record<string, CellValue>>;
 

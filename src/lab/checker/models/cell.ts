@@ -174,7 +174,7 @@ class CellMachine implements Machine {
     const known = this.#appended.get(step);
     if (known !== undefined) return known;
     const text = `${appendableText(this.#values[state])}${appendableText(this.#values[suffix])}`;
-    const after = this.#seen.hasOneFrom(text) ? this.#numberOf(text) : this.#unseen;
+    const after = this.#seen.hasOneWithPrefix(text) ? this.#numberOf(text) : this.#unseen;
     // An estimate that covers the string, its JSON key and the table entries.
     this.#bytesAppended += 4 * text.length + 200;
     this.#appended.set(step, after);

@@ -10,7 +10,7 @@ import type { QueueInput, QueueOutput } from "./queue-input.ts";
 type QueueOperation = Operation<QueueInput, QueueOutput>;
 
 /** A value's enqueue, and the dequeue that returned it, if any. */
-interface Passage {
+interface QueuedValue {
   readonly put: QueueOperation;
   readonly taken: QueueOperation | undefined;
 }
@@ -20,8 +20,8 @@ interface Passage {
  * queue empty, or the constraints conflict.
  */
 export function suggestedOrder(operations: readonly QueueOperation[]): PlaceOf<QueueInput, QueueOutput> | undefined {
-  const passages = passagesOf(operations);
-  const order = passages && orderOf(passages);
+  const queuedValues = queuedValuesOf(operations);
+  const order = queuedValues && orderOf(queuedValues);
   if (order === undefined) return undefined;
   const lost = operations
     .filter(({ input, returned }) => input.kind === "dequeue" && returned === undefined)
@@ -30,7 +30,7 @@ export function suggestedOrder(operations: readonly QueueOperation[]): PlaceOf<Q
   return (operation) => places.get(operation);
 }
 
-function passagesOf(operations: readonly QueueOperation[]): readonly Passage[] | undefined {
+function queuedValuesOf(operations: readonly QueueOperation[]): readonly QueuedValue[] | undefined {
   const puts = new Map<string, QueueOperation>();
   const takers = new Map<string, QueueOperation>();
   for (const operation of operations) {
@@ -46,33 +46,33 @@ function passagesOf(operations: readonly QueueOperation[]): readonly Passage[] |
   return Array.from(puts, ([name, put]) => ({ put, taken: takers.get(name) }));
 }
 
-const putBy = ({ put }: Passage): number => put.returned?.at ?? Infinity;
-const takenBy = ({ taken }: Passage): number => taken?.returned?.at ?? Infinity;
+const putBy = ({ put }: QueuedValue): number => put.returned?.at ?? Infinity;
+const takenBy = ({ taken }: QueuedValue): number => taken?.returned?.at ?? Infinity;
 
 /** Sorts the values topologically, by repeatedly choosing a value that no remaining value must precede. */
-function orderOf(passages: readonly Passage[]): readonly Passage[] | undefined {
-  const byCall = [...passages].sort((left, right) => left.put.invokedAt - right.put.invokedAt);
-  const byPut = [...passages].sort((left, right) => putBy(left) - putBy(right));
-  const byTaken = [...passages].sort((left, right) => takenBy(left) - takenBy(right));
-  const done = new Set<Passage>();
-  const called: Passage[] = [];
-  const order: Passage[] = [];
+function orderOf(queuedValues: readonly QueuedValue[]): readonly QueuedValue[] | undefined {
+  const byCall = [...queuedValues].sort((left, right) => left.put.invokedAt - right.put.invokedAt);
+  const byPut = [...queuedValues].sort((left, right) => putBy(left) - putBy(right));
+  const byTaken = [...queuedValues].sort((left, right) => takenBy(left) - takenBy(right));
+  const done = new Set<QueuedValue>();
+  const called: QueuedValue[] = [];
+  const order: QueuedValue[] = [];
   let [nextCall, nextPut, nextTaken] = [0, 0, 0];
-  while (order.length < passages.length) {
+  while (order.length < queuedValues.length) {
     while (isIn(done, byPut[nextPut])) nextPut += 1;
     while (isIn(done, byTaken[nextTaken])) nextTaken += 1;
     const [firstPut, firstTaken] = [byPut[nextPut], byTaken[nextTaken]];
     const putLimit = firstPut === undefined ? Infinity : putBy(firstPut);
     const takenLimit = firstTaken === undefined ? Infinity : takenBy(firstTaken);
     for (; (byCall[nextCall]?.put.invokedAt ?? Infinity) <= putLimit; nextCall++) {
-      const passage = byCall[nextCall];
-      if (passage === undefined) break;
-      called.push(passage);
+      const queuedValue = byCall[nextCall];
+      if (queuedValue === undefined) break;
+      called.push(queuedValue);
     }
     // A value that was never dequeued comes as late as possible.
     const next = called
       .filter(({ taken }) => taken === undefined || taken.invokedAt <= takenLimit)
-      .reduce<Passage | undefined>((best, each) => (best && takenBy(best) <= takenBy(each) ? best : each), undefined);
+      .reduce<QueuedValue | undefined>((best, each) => (best && takenBy(best) <= takenBy(each) ? best : each), undefined);
     if (next === undefined) return undefined;
     called.splice(called.indexOf(next), 1);
     done.add(next);
@@ -81,13 +81,13 @@ function orderOf(passages: readonly Passage[]): readonly Passage[] | undefined {
   return order;
 }
 
-function isIn(done: ReadonlySet<Passage>, passage: Passage | undefined): boolean {
-  return passage !== undefined && done.has(passage);
+function isIn(done: ReadonlySet<QueuedValue>, queuedValue: QueuedValue | undefined): boolean {
+  return queuedValue !== undefined && done.has(queuedValue);
 }
 
 /** Places each operation as late as possible: just before its own return, or the return of an operation after it. */
 function placesOf(
-  order: readonly Passage[],
+  order: readonly QueuedValue[],
   { operations, lost }: { readonly operations: readonly QueueOperation[]; readonly lost: readonly QueueOperation[] },
 ): ReadonlyMap<QueueOperation, number> {
   const ranks = new Map<QueueOperation, number>();

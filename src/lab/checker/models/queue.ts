@@ -130,44 +130,44 @@ class QueueMachine implements Machine {
    */
   outlook(times: SearchedTimes): (state: number) => boolean {
     if (!this.#isOrdered) return () => true;
-    const fates = this.#fates(times);
-    if (fates.some(({ taken, enqueued }) => taken > enqueued) || hasWrongOrder(fates)) return () => false;
+    const timings = this.#timings(times);
+    if (timings.some(({ taken, enqueued }) => taken > enqueued) || hasWrongOrder(timings)) return () => false;
     return (state) => {
       let begin = Number.NEGATIVE_INFINITY;
       for (const value of this.#heldIn(state)) {
-        const fate = fates[value];
-        if (fate?.enqueued !== 1) continue;
-        if (fate.takenBy < begin) return false;
-        begin = Math.max(begin, fate.takenFrom);
+        const timing = timings[value];
+        if (timing?.enqueued !== 1) continue;
+        if (timing.takenBy < begin) return false;
+        begin = Math.max(begin, timing.takenFrom);
       }
       return true;
     };
   }
 
-  #fates({ calledAt, dueAt }: SearchedTimes): readonly Fate[] {
+  #timings({ calledAt, dueAt }: SearchedTimes): readonly ValueTiming[] {
     // A value that no dequeue returned stays forever, unless a dequeue of unknown outcome took it.
     const takenFrom = this.#codes.includes(DEQUEUE_ANY) ? Number.NEGATIVE_INFINITY : Infinity;
-    const fates = this.#values.map((): Fate => {
+    const timings = this.#values.map((): ValueTiming => {
       return { enqueued: 0, taken: 0, putFrom: 0, putBy: Infinity, takenFrom, takenBy: Infinity };
     });
     for (const value of this.#heldIn(this.initialState)) {
-      const fate = fates[value];
-      if (fate !== undefined) fate.enqueued += 1;
+      const timing = timings[value];
+      if (timing !== undefined) timing.enqueued += 1;
     }
     this.#operands.forEach((value, operation) => {
-      const fate = fates[value];
-      if (fate === undefined) return;
+      const timing = timings[value];
+      if (timing === undefined) return;
       if (this.#codes[operation] === ENQUEUE) {
-        fate.enqueued += 1;
-        fate.putFrom = calledAt(operation);
-        fate.putBy = dueAt(operation);
+        timing.enqueued += 1;
+        timing.putFrom = calledAt(operation);
+        timing.putBy = dueAt(operation);
       } else if (this.#codes[operation] === DEQUEUE) {
-        if (dueAt(operation) < Infinity) fate.taken += 1;
-        fate.takenFrom = calledAt(operation);
-        fate.takenBy = dueAt(operation);
+        if (dueAt(operation) < Infinity) timing.taken += 1;
+        timing.takenFrom = calledAt(operation);
+        timing.takenBy = dueAt(operation);
       }
     });
-    return fates;
+    return timings;
   }
 
   bytesHeld(): number {
@@ -213,7 +213,7 @@ const VALUES_SHOWN = 12;
  * Counts the enqueues and dequeues of a value, and records their intervals as positions in the sequence of calls and
  * returns. The intervals are meaningful only for a value that is enqueued once.
  */
-interface Fate {
+interface ValueTiming {
   enqueued: number;
   /** The number of dequeues of this value that must take effect. */
   taken: number;
@@ -224,8 +224,8 @@ interface Fate {
 }
 
 /** Whether a value was certainly enqueued after another one, and certainly taken before it. */
-function hasWrongOrder(fates: readonly Fate[]): boolean {
-  const single = fates.filter(({ enqueued }) => enqueued === 1);
+function hasWrongOrder(timings: readonly ValueTiming[]): boolean {
+  const single = timings.filter(({ enqueued }) => enqueued === 1);
   const byReturn = [...single].sort((left, right) => left.putBy - right.putBy);
   let next = 0;
   let begin = Number.NEGATIVE_INFINITY;

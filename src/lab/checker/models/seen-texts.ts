@@ -13,7 +13,7 @@ export class SeenTexts {
   }
 
   /** Whether any string starts with `text`. In sorted order, only the first string >= `text` needs to be checked. */
-  hasOneFrom(text: string): boolean {
+  hasOneWithPrefix(text: string): boolean {
     return this.#sorted[countWhile(this.#sorted, (seen) => seen < text)]?.startsWith(text) ?? false;
   }
 }

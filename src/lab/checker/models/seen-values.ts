@@ -8,17 +8,17 @@ export const UNSEEN = -1;
 export type NumberedValue = readonly number[] | number;
 
 /** Stored instead of a prefix ID to mark a scalar. */
-const ALONE = -1;
+const SCALAR = -1;
 
 /** The upper bound of element IDs, which lets a list ID and an element ID be packed into one safe integer. */
 const ELEMENTS_MAX = 0x4000000;
 
 /** Assigns IDs to values. ID 0 is nil or the empty list. Lists form a trie: each is a prefix plus one element. */
 export class SeenValues {
-  readonly #beginnings = [ALONE];
-  readonly #elements = [ALONE];
+  readonly #beginnings = [SCALAR];
+  readonly #elements = [SCALAR];
   readonly #lists = new Map<number, number>();
-  readonly #alone = new Map<number, number>();
+  readonly #scalars = new Map<number, number>();
 
   get size(): number {
     return this.#beginnings.length;
@@ -26,7 +26,7 @@ export class SeenValues {
 
   /** Assigns IDs to an observed value and all its prefixes. Returns the value's ID. */
   add(value: NumberedValue): number {
-    if (typeof value === "number") return this.#alone.get(value) ?? this.#addAlone(value);
+    if (typeof value === "number") return this.#scalars.get(value) ?? this.#addScalar(value);
     let list = 0;
     for (const element of value) {
       const place = list * ELEMENTS_MAX + element;
@@ -41,21 +41,21 @@ export class SeenValues {
   find(value: NumberedValue): number {
     if (typeof value !== "number") return value.reduce((list, element) => this.append(list, element), 0);
     // An append turns a scalar into a list, so the scalar needs an ID if an observed list starts with it.
-    return this.#alone.get(value) ?? (this.append(0, value) === UNSEEN ? UNSEEN : this.#addAlone(value));
+    return this.#scalars.get(value) ?? (this.append(0, value) === UNSEEN ? UNSEEN : this.#addScalar(value));
   }
 
   /** Returns the ID of `value` with `element` appended, or UNSEEN. */
   append(value: number, element: number): number {
     if (value === UNSEEN) return UNSEEN;
-    const isAlone = value !== 0 && this.#beginnings[value] === ALONE;
-    const list = isAlone ? this.append(0, this.#elements[value] ?? 0) : value;
+    const isScalar = value !== 0 && this.#beginnings[value] === SCALAR;
+    const list = isScalar ? this.append(0, this.#elements[value] ?? 0) : value;
     return list === UNSEEN ? UNSEEN : (this.#lists.get(list * ELEMENTS_MAX + element) ?? UNSEEN);
   }
 
   /** Decodes an ID. */
   valueOf(number: number): NumberedValue {
     const element = this.#elements[number] ?? 0;
-    if (number !== 0 && this.#beginnings[number] === ALONE) return element;
+    if (number !== 0 && this.#beginnings[number] === SCALAR) return element;
     const list: number[] = [];
     for (let at = number; at > 0; at = this.#beginnings[at] ?? 0) list.push(this.#elements[at] ?? 0);
     return list.reverse();
@@ -76,9 +76,9 @@ export class SeenValues {
     return { before, from };
   }
 
-  #addAlone(value: number): number {
-    const number = this.#push(ALONE, value);
-    this.#alone.set(value, number);
+  #addScalar(value: number): number {
+    const number = this.#push(SCALAR, value);
+    this.#scalars.set(value, number);
     return number;
   }
 

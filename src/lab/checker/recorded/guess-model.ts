@@ -4,7 +4,7 @@ import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName, type Verb } from "./verbs.ts";
 
 /** Operations that identify a model. The first match decides. */
-const TELLING: readonly (readonly [Verb, ModelName])[] = [
+const IDENTIFYING_VERBS: readonly (readonly [Verb, ModelName])[] = [
   ["txn", "transactions"],
   ["acquire", "mutex"],
   ["release", "mutex"],
@@ -20,7 +20,7 @@ const TELLING: readonly (readonly [Verb, ModelName])[] = [
 /** Infers the model from the operations' verbs, results and keys. */
 export function guessModel(operations: readonly KeyedOperation[]): ModelName {
   const verbs = new Set(operations.map(({ verb }) => verb));
-  const told = TELLING.find(([verb]) => verbs.has(verb));
+  const told = IDENTIFYING_VERBS.find(([verb]) => verbs.has(verb));
   if (told !== undefined) return told[1];
   if (verbs.has("add")) return operations.some(seesSet) ? "set" : "counter";
   // Appending anything but a string implies lists, which only the transactions model supports.

@@ -67,15 +67,15 @@ function mustBePair(operation: VerbedOperation): boolean {
 /** Splits arguments and results into key and value. Some tools invoke with [key nil], but return only the value. */
 function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
   const results = operations.filter(({ recorded, verb }) => recorded.outcome === "ok" && RESULTS_COUNT.has(verb));
-  const stranger = results.find((operation) => !hasPairOfKey(operation));
-  if (stranger !== undefined && results.some(hasPairOfKey)) {
-    const { returnLine, line, name } = stranger.recorded;
+  const mismatch = results.find((operation) => !hasPairOfKey(operation));
+  if (mismatch !== undefined && results.some(hasPairOfKey)) {
+    const { returnLine, line, name } = mismatch.recorded;
     throw new HistoryFormatError(returnLine ?? line, `the result of ${name} is not a [key value] pair for its key`);
   }
   return operations.map((operation) => {
     const { recorded, verb } = operation;
     const [key, input] = argumentPair(operation) ?? [undefined, undefined];
-    const isPair = hasPairOfKey(operation) && stranger === undefined;
+    const isPair = hasPairOfKey(operation) && mismatch === undefined;
     return { recorded, verb, key, input, output: isPair ? pairOf(recorded.output)?.[1] : recorded.output };
   });
 }

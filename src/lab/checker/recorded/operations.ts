@@ -33,7 +33,7 @@ export function registerOperation(operation: KeyedOperation): Operation<CasRegis
     case "cas":
       return timed(recorded, { kind: "cas", ...fromTo(recorded, input) }, swapped(operation));
     default:
-      throw strange(recorded, verb);
+      throw unsupportedOperation(recorded, verb);
   }
 }
 
@@ -56,7 +56,7 @@ export function keyValueOperation(operation: KeyedOperation): Operation<KeyValue
       return timed(recorded, { kind: "cas", key, from: plainValue(from), to: plainValue(to) }, swapped(operation));
     }
     default:
-      throw strange(recorded, verb);
+      throw unsupportedOperation(recorded, verb);
   }
 }
 
@@ -67,7 +67,7 @@ export function mutexOperation(operation: KeyedOperation): Operation<MutexInput,
 
 /** An operation on a mutex whose argument names the owner. */
 export function ownedMutexOperation({ recorded, verb, input }: KeyedOperation): Operation<MutexInput, undefined> {
-  if (verb !== "acquire" && verb !== "release") throw strange(recorded, verb);
+  if (verb !== "acquire" && verb !== "release") throw unsupportedOperation(recorded, verb);
   return timed(
     recorded,
     input === undefined || input === null ? { kind: verb } : { kind: verb, owner: input },
@@ -88,7 +88,7 @@ export function counterOperation({
     }
     return timed(recorded, { kind: "read" }, Number(output ?? 0));
   }
-  if (verb !== "add" && verb !== "increment" && verb !== "decrement") throw strange(recorded, verb);
+  if (verb !== "add" && verb !== "increment" && verb !== "decrement") throw unsupportedOperation(recorded, verb);
   const by = verb === "add" ? input : (input ?? 1);
   if (typeof by !== "number") throw new HistoryFormatError(recorded.line, `${recorded.name} takes a number`);
   return timed(recorded, { kind: "add", by: verb === "decrement" ? -by : by }, undefined);
@@ -102,7 +102,7 @@ export function setOperation({ recorded, verb, input, output }: KeyedOperation):
     }
     return timed(recorded, { kind: "read" }, output ?? []);
   }
-  if (verb !== "add" && verb !== "remove" && verb !== "contains") throw strange(recorded, verb);
+  if (verb !== "add" && verb !== "remove" && verb !== "contains") throw unsupportedOperation(recorded, verb);
   return timed(recorded, { kind: verb, element: input ?? null }, output);
 }
 
@@ -119,7 +119,7 @@ export function dequeuesOf(operation: KeyedOperation): readonly KeyedOperation[]
 /** An operation on a queue. */
 export function queueOperation({ recorded, verb, input, output }: KeyedOperation): Operation<QueueInput, QueueOutput> {
   if (verb === "dequeue") return timed(recorded, { kind: "dequeue" }, output);
-  if (verb !== "enqueue") throw strange(recorded, verb);
+  if (verb !== "enqueue") throw unsupportedOperation(recorded, verb);
   return timed(recorded, { kind: "enqueue", value: input ?? null }, undefined);
 }
 
@@ -150,7 +150,7 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
       return timed(recorded, { steps: output === false ? [] : [step] }, []);
     }
     default:
-      throw strange(recorded, verb);
+      throw unsupportedOperation(recorded, verb);
   }
 }
 
@@ -226,6 +226,6 @@ function plainValue(value: CellValue): CellValue {
   return value === "" || value === undefined ? null : value;
 }
 
-function strange({ line, name }: RecordedOperation, verb: Verb): HistoryFormatError {
+function unsupportedOperation({ line, name }: RecordedOperation, verb: Verb): HistoryFormatError {
   return new HistoryFormatError(line, `${excerpt(name)} (${verb}) does not fit the model`);
 }

@@ -115,9 +115,9 @@ export function verbsOf(operations: readonly RecordedOperation[]): readonly Verb
 
 /** Throws HistoryFormatError naming the first operation that a model does not know. */
 export function requireKnown(operations: readonly VerbedOperation[], model: ModelName): void {
-  const stranger = operations.find(({ verb }) => !KNOWN_TO[model].includes(verb));
-  if (stranger === undefined) return;
-  const { line, name } = stranger.recorded;
+  const mismatch = operations.find(({ verb }) => !KNOWN_TO[model].includes(verb));
+  if (mismatch === undefined) return;
+  const { line, name } = mismatch.recorded;
   throw new HistoryFormatError(
     line,
     `operation ${excerpt(name)} is not supported by model ${model}; supported: ${KNOWN_TO[model].join(", ")}`,

@@ -1,5 +1,5 @@
 // Checks the status code, error class and duration of failed calls.
-import { ENDINGS, findEnding } from "../endings.ts";
+import { CALL_ERRORS, findCallError } from "../endings.ts";
 import type { FailedCall, RunEvidence } from "../evidence.ts";
 import { secondsText } from "./calls.ts";
 
@@ -28,9 +28,9 @@ export function lateFailures({ failures }: RunEvidence): readonly string[] {
 function findMistake(call: FailedCall): string | undefined {
   const { kind, isIndeterminate } = call;
   if (kind === "read" && isIndeterminate) return "reported as indeterminate, although it only reads";
-  const name = findEnding(call);
+  const name = findCallError(call);
   if (name === undefined || (call.code === "unknown" && DROPS_CODES.test(call.path))) return undefined;
-  const { code, outcome } = ENDINGS[name];
+  const { code, outcome } = CALL_ERRORS[name];
   if (call.code !== code) return `with the code ${call.code} instead of ${code}`;
   // An idempotent write may be rejected after an attempt of unknown outcome.
   if (kind === "write" && outcome === "not applied" && isIndeterminate) return "reported as indeterminate, although it was rejected";

@@ -168,7 +168,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
     [/to write bob\//, (evidence) => call(evidence, "v1", { access: { area: "bob/", type: "write" } })],
     [
       /m4 served a get for bob/,
-      ({ trespasses }) => trespasses.push({ caller: "bob", action: "a get", member: "m4", at: 1 }),
+      ({ unauthorizedCalls }) => unauthorizedCalls.push({ caller: "bob", action: "a get", member: "m4", at: 1 }),
     ],
   ],
   "no permitted call is denied": [[/v5 .* may write ann\//, (evidence) => call(evidence, "v5", { outcome: DENIED })]],

@@ -14,7 +14,7 @@ export function servedWithoutPermission({
   calls,
   loans,
   log,
-  trespasses,
+  unauthorizedCalls,
   watches,
 }: RunEvidence): readonly string[] {
   if (authRevision === undefined) return [];
@@ -36,7 +36,7 @@ export function servedWithoutPermission({
       (call) => `${callText(call)} was served without permission to ${call.access.type} ${call.access.area}`,
     ),
     ...overheard,
-    ...trespasses.map(
+    ...unauthorizedCalls.map(
       ({ caller, action, member, at }) => `${member} served ${action} for ${caller} at ${secondsText(at)}`,
     ),
   ];

@@ -11,7 +11,7 @@ import {
   Lock,
   Maintenance,
 } from "../../../protocol/etcd/proto/index.ts";
-import type { EndingName } from "../endings.ts";
+import type { CallErrorName } from "../endings.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 import { firstMessageOf, messagesOf, noteKeys, recordedGet } from "./answers.ts";
@@ -35,7 +35,7 @@ export async function administer(stage: RunStage): Promise<void> {
     await using client = stage.connect("root", { members: random.shuffle(stage.run.members) });
     const name = `${PRIVATE_PREFIX}admin/${TOURS.indexOf(tour)}`;
     const finished = tour({ stage, client, name }).then(() => stage.counts["administrative tours finished"]++);
-    await stage.unlessFailed(finished, ...stage.streamRefusals);
+    await stage.unlessFailed(finished, ...stage.expectedStreamErrors);
   }
 }
 
@@ -97,9 +97,9 @@ async function requireRefusal(
   stage: RunStage,
   subject: string,
   call: () => Promise<unknown>,
-  refusal: EndingName,
+  refusal: CallErrorName,
 ): Promise<void> {
-  if (stage.plan.hasAuth) await stage.expectRefusal(subject, call(), refusal);
+  if (stage.plan.hasAuth) await stage.expectRejection(subject, call(), refusal);
 }
 
 async function tourLeases(tour: Tour): Promise<void> {
@@ -182,13 +182,13 @@ async function tourMembers({ stage, client: { connection, cluster, maintenance }
   if (stage.plan.shortage === undefined) stage.predict("the alarms", alarms, []);
   await stage.unlessFailed(connection.unary(Maintenance.method.downgrade, {}, WRITE), "unimplemented");
   if (stage.plan.replacements > 0 || stage.plan.register === "learner") return;
-  const founders = stage.founders.map((name) => stage.run.cluster.member(name));
-  for (const { id, peerUrl } of founders.slice(0, 1)) await cluster.update(id, [peerUrl]);
+  const initialMembers = stage.initialMembers.map((name) => stage.run.cluster.member(name));
+  for (const { id, peerUrl } of initialMembers.slice(0, 1)) await cluster.update(id, [peerUrl]);
   const listed = (await cluster.members()).map(({ id, name, peerUrls }) => `${name} ${id} ${peerUrls}`);
   stage.predict(
     "the members",
     listed.sort(),
-    founders.map(({ id, name, peerUrl }) => `${name} ${id} ${peerUrl}`).sort(),
+    initialMembers.map(({ id, name, peerUrl }) => `${name} ${id} ${peerUrl}`).sort(),
   );
 }
 
@@ -197,7 +197,7 @@ async function tourStore({ stage, client: { connection, maintenance } }: Tour): 
   const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   const stream = await connection.answers(KV.method.rangeStream, all);
   // A compaction between two chunks ends the stream.
-  const chunks = await stage.unlessFailed(allOf(messagesOf(stream)), "revision compacted", ...stage.streamRefusals);
+  const chunks = await stage.unlessFailed(allOf(messagesOf(stream)), "revision compacted", ...stage.expectedStreamErrors);
   if (chunks === undefined) return;
   const kvs = chunks.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).map((kv) => new KeyValue(kv));
   const { header, count } = chunks.at(-1)?.rangeResponse ?? {};

@@ -16,7 +16,7 @@ export async function raiseAlarm(stage: RunStage): Promise<void> {
   const member = random.pick(run.members);
   await using client = stage.connect("root", { members: [member], requestTimeoutMs: 1000 });
   if (plan.shortage === "quota") {
-    await stage.expectRefusal("a put beyond the quota", client.put(KEY, new Uint8Array(SMALL_QUOTA_BYTES)), "no space");
+    await stage.expectRejection("a put beyond the quota", client.put(KEY, new Uint8Array(SMALL_QUOTA_BYTES)), "no space");
   } else {
     await stage.unlessFailed(activateAndProbe(stage, client, run.cluster.member(member).id));
   }
@@ -32,13 +32,13 @@ async function activateAndProbe(stage: RunStage, client: Client, memberID: bigin
   const raised = (await listAlarms(client)).map((each) => [each.memberID, each.alarm]);
   stage.predict("the raised alarms", raised, [[memberID, alarm]]);
   await Promise.all([
-    stage.expectRefusal("a put under an alarm", client.put(KEY, "refused"), refusal),
-    stage.expectRefusal(
+    stage.expectRejection("a put under an alarm", client.put(KEY, "refused"), refusal),
+    stage.expectRejection(
       "an update under an alarm",
       client.update(KEY, () => "refused"),
       refusal,
     ),
-    stage.expectRefusal("a grant under an alarm", client.grantLease(LONG_TTL_SECONDS), refusal),
+    stage.expectRejection("a grant under an alarm", client.grantLease(LONG_TTL_SECONDS), refusal),
   ]);
   // NOSPACE still allows reads and deletes, whereas CORRUPT allows neither.
   const refusals = await Promise.all(

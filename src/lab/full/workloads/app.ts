@@ -56,7 +56,7 @@ export function startApp(stage: RunStage, app: AppPlan): void {
   let lives = 0;
   stage.run.app(app.name, () => {
     const life = stage.run.random(`${app.name}/life ${++lives}`);
-    const members = life.shuffle([...stage.founders, ...stage.joiners]);
+    const members = life.shuffle([...stage.initialMembers, ...stage.joiners]);
     const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs, ...app.dialing });
     client.connection.pageSizes = app.pageSizes;
     const limiter = client.connection.limiters.calls;

@@ -40,7 +40,7 @@ export async function batchOnce(actor: Actor): Promise<void> {
 function putTooMuch({ stage, client, random }: Actor, key: string): Promise<void> {
   const isFarBeyond = random.chance(0.3);
   const put = client.put(key, new Uint8Array(SMALL_REQUEST_BYTES_MAX * (isFarBeyond ? 3 : 1)));
-  return stage.expectRefusal("a put beyond the limit", put, isFarBeyond ? "message too large" : "request too large");
+  return stage.expectRejection("a put beyond the limit", put, isFarBeyond ? "message too large" : "request too large");
 }
 
 async function putReadAndDelete(actor: Actor, prefix: string, { keys, bytes }: typeof LARGE): Promise<void> {

@@ -21,7 +21,7 @@ export async function contendFor(stage: RunStage, register: RegisterName): Promi
   const { run, plan } = stage;
   const { set, clear, reads } = REGISTERS[register];
   const random = run.random("contention");
-  const callers = stage.founders.map((member): RegisterCaller => {
+  const callers = stage.initialMembers.map((member): RegisterCaller => {
     const options = { members: [member], requestTimeoutMs: REQUEST_TIMEOUT_MS, waitsForLeader: random.chance(0.5) };
     return {
       stage,
@@ -68,6 +68,6 @@ async function record(caller: RegisterCaller, { register, name, access, leaves }
     if (error instanceof IndeterminateError && leaves !== undefined) evidence.registerCalls.push(call);
     // A renewal that times out cancels its stream.
     if (error instanceof RpcError && error.code === "cancelled" && !plan.isCalm) return;
-    stage.noteError(error, ...(REGISTERS[register].refusals ?? []), ...stage.streamRefusals);
+    stage.noteError(error, ...(REGISTERS[register].refusals ?? []), ...stage.expectedStreamErrors);
   }
 }

@@ -10,7 +10,7 @@ import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { skewClocks } from "./clocks.ts";
 import { transferLeadership } from "./operator.ts";
 import { watchAt } from "./stranded.ts";
-import { sendVolleys } from "./volleys.ts";
+import { sendBursts } from "./request-bursts.ts";
 
 /** A period of fault injection. All its faults end by `endsAt`. */
 interface Round {
@@ -110,7 +110,7 @@ async function strandRequests(round: Round): Promise<void> {
   const member = random.pick([...run.members, run.leader ?? random.pick(run.members)]);
   stage.start(`the watcher at ${member} until ${round.endsAt}`, () => watchAt(stage, member));
   const begun = Promise.withResolvers<void>();
-  stage.start(`the request bursts at ${member} until ${round.endsAt}`, () => sendVolleys(stage, member, begun.resolve));
+  stage.start(`the request bursts at ${member} until ${round.endsAt}`, () => sendBursts(stage, member, begun.resolve));
   await Promise.race([begun.promise, run.sleep(AIM_MS_MAX)]);
   await run.sleep((0.5 + random.float()) * PENDING_MS);
   const ms = remainingMs(round) - drawMs(round, remainingMs(round) / 3);

@@ -37,14 +37,14 @@ const READS: Readonly<Record<string, FreshRead>> = {
 const REQUEST_TIMEOUT_MS = 2000;
 const PAUSE_MS_MAX = 1000;
 
-export async function readFreshly(stage: RunStage): Promise<void> {
+export async function raceReadsWithWrites(stage: RunStage): Promise<void> {
   const random = stage.run.random("fresh reads");
-  const clients = stage.founders.map((member) =>
+  const clients = stage.initialMembers.map((member) =>
     stage.connect("root", { members: [member], requestTimeoutMs: REQUEST_TIMEOUT_MS }),
   );
   const race = async (key: string): Promise<void> => {
     // The leader acknowledges a write before any follower has applied it.
-    const atLeader = clients[stage.founders.indexOf(stage.run.leader ?? "")];
+    const atLeader = clients[stage.initialMembers.indexOf(stage.run.leader ?? "")];
     const writer = atLeader !== undefined && random.chance(0.7) ? atLeader : random.pick(clients);
     const { id: lease } = await writer.grantLease(LONG_TTL_SECONDS);
     await writer.put(key, "fresh", { lease });

@@ -1,7 +1,7 @@
 // Requests that every member must reject. Most include a put of a unique value (`mark`), so the history reveals a
 // partially applied request.
 import { type Client, type Operation, op } from "../../../client/index.ts";
-import type { EndingName } from "../endings.ts";
+import type { CallErrorName } from "../endings.ts";
 
 interface Arguments {
   readonly client: Client;
@@ -11,7 +11,7 @@ interface Arguments {
   readonly mark: string;
 }
 
-type InvalidRequest = readonly [refusal: EndingName, send: (request: Arguments) => Promise<unknown>];
+type InvalidRequest = readonly [refusal: CallErrorName, send: (request: Arguments) => Promise<unknown>];
 
 const MISSING_LEASE = 2n;
 const FUTURE_REVISION = 1_000_000;

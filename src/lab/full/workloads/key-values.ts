@@ -37,19 +37,19 @@ interface Method {
    * Restricts the method to the user's own key prefix, where permissions never change. Set it if the response does not
    * necessarily reflect the current permissions.
    */
-  readonly staysHome?: boolean;
+  readonly usesOwnPrefix?: boolean;
   readonly send: (request: Request) => Promise<Answer>;
 }
 
 const METHODS: Readonly<Record<string, Method>> = {
   get: { type: "read", send: get },
-  "serializable get": { type: "read", staysHome: true, send: getSerializable },
-  "get of the past": { type: "read", staysHome: true, send: getPast },
+  "serializable get": { type: "read", usesOwnPrefix: true, send: getSerializable },
+  "get of the past": { type: "read", usesOwnPrefix: true, send: getPast },
   "get with options": { type: "read", send: getWithOptions },
   "reading transaction": { type: "read", send: readInTransaction },
   put: { type: "write", send: put },
-  "put with a TTL": { type: "write", staysHome: true, send: putWithTtl },
-  "invalid request": { type: "write", staysHome: true, send: sendInvalid },
+  "put with a TTL": { type: "write", usesOwnPrefix: true, send: putWithTtl },
+  "invalid request": { type: "write", usesOwnPrefix: true, send: sendInvalid },
   comparisons: { type: "write", send: compareAndPut },
   cas: { type: "write", send: compareAndSwap },
   move: { type: "write", send: move },
@@ -67,13 +67,13 @@ export function callOnce(actor: Actor): Promise<void> {
 }
 
 export function putOnce(actor: Actor): Promise<void> {
-  return makeCall(actor, "put", { type: "write", staysHome: true, send: put });
+  return makeCall(actor, "put", { type: "write", usesOwnPrefix: true, send: put });
 }
 
-async function makeCall(actor: Actor, name: string, { type, staysHome = false, send }: Method): Promise<void> {
+async function makeCall(actor: Actor, name: string, { type, usesOwnPrefix = false, send }: Method): Promise<void> {
   const { stage, app, client, random } = actor;
   const { run, evidence } = stage;
-  const area = staysHome || random.chance(0.5) ? homeArea(actor) : random.pick(AREAS);
+  const area = usesOwnPrefix || random.chance(0.5) ? homeArea(actor) : random.pick(AREAS);
   const [key = "", other = ""] = random.shuffle(keysOfArea(area));
   const operation = evidence.calls.size + 1;
   const mark = `v${operation}`;

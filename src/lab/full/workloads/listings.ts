@@ -5,7 +5,7 @@ import type { Actor } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 
 /** Key suffixes that test page boundaries: the next page may start with the previous key plus any byte. */
-const ENDINGS = ["", "\0", "\0\0", "/", "0", "~"];
+const KEY_SUFFIXES = ["", "\0", "\0\0", "/", "0", "~"];
 
 export async function listOnce(actor: Actor): Promise<void> {
   const { stage, app } = actor;
@@ -18,7 +18,7 @@ async function fillAndList(actor: Actor, prefix: string): Promise<void> {
   const { evidence, counts } = stage;
   const { first } = app.pageSizes;
   const count = random.pick([0, first, first + 1, first + random.integer({ from: 2, to: 12 })]);
-  const names = Array.from({ length: count }, (_, at) => ENDINGS.map((ending) => `${at || ""}${ending}`)).flat();
+  const names = Array.from({ length: count }, (_, at) => KEY_SUFFIXES.map((ending) => `${at || ""}${ending}`)).flat();
   const keys = [...new Set(random.shuffle(names.slice(0, 2 * count)).slice(0, count))].map((name) => prefix + name);
   const neighbors = [prefix.slice(0, -1), `${prefix.slice(0, -1)}0`];
   const filled = await client.txn({ do: [...keys, ...neighbors].map((key) => op.put(key, "listed")) }).commit();

@@ -41,7 +41,7 @@ async function compact({ stage, client, random }: Operator): Promise<void> {
     () => client.txn({ do: [op.delete(SECRET_KEY), op.get(SECRET_KEY, before)] }).commit(),
     () => client.compact(revision),
   ]);
-  await stage.expectRefusal("a call that needs a compacted revision", call(), "revision compacted");
+  await stage.expectRejection("a call that needs a compacted revision", call(), "revision compacted");
 }
 
 /**

@@ -27,7 +27,7 @@ export async function queueOnce(actor: Actor): Promise<void> {
   if (stage.phase !== "faults") return;
   const observing = random.chance(0.3) ? observe(actor) : Promise.resolve();
   await Promise.all([
-    stage.unlessFailed(observing, "cancelled", "revision compacted", ...stage.streamRefusals),
+    stage.unlessFailed(observing, "cancelled", "revision compacted", ...stage.expectedStreamErrors),
     overlapping(actor, { from: 1, to: 2 }, () => contend(actor)),
   ]);
   if (random.chance(0.3)) await stage.unlessFailed(readLeader(actor));
@@ -110,7 +110,7 @@ async function proclaimAndResign(actor: Actor, leader: LeaderKey): Promise<void>
   const { header } = await connection.unary(Election.method.resign, { leader });
   noteKeys(stage, { reader, query: { key }, revision: Number(header?.revision) }, []);
   if (random.chance(0.3))
-    await stage.expectRefusal("a former leader's proclamation", proclaim(), "candidate doesn't lead");
+    await stage.expectRejection("a former leader's proclamation", proclaim(), "candidate doesn't lead");
 }
 
 /**

@@ -11,7 +11,7 @@ import {
   Lock,
   Maintenance,
 } from "../../../protocol/etcd/proto/index.ts";
-import type { EndingName } from "../endings.ts";
+import type { CallErrorName } from "../endings.ts";
 import type { RegisterName } from "../plan.ts";
 import { type ExpectedError, LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
@@ -213,12 +213,12 @@ async function findLearner({ cluster }: Client): Promise<bigint> {
 }
 
 /** Reads the bit as set if the call fails with this error, and as clear if it succeeds. */
-function setIf(refusal: EndingName, call: Call): RegisterAccess {
+function setIf(refusal: CallErrorName, call: Call): RegisterAccess {
   return (caller) => caller.stage.isRefused(call(caller), refusal);
 }
 
 /** Reads the bit as clear if the call fails with this error, and as set if it succeeds. */
-function setUnless(refusal: EndingName, call: Call): RegisterAccess {
+function setUnless(refusal: CallErrorName, call: Call): RegisterAccess {
   return async (caller) => !(await caller.stage.isRefused(call(caller), refusal));
 }
 

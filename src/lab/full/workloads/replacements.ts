@@ -3,7 +3,7 @@
 import type { Client, ClusterMember } from "../../../client/index.ts";
 import type { RunStage } from "../stage.ts";
 import { SECRET_KEY } from "../users.ts";
-import { trespassOn } from "./trespasser.ts";
+import { tryUnauthorizedCalls } from "./unauthorized-calls.ts";
 
 const RETRY_MS = 250;
 /** Longer than the 1.5 s for which a new member holds calls when the cluster uses the shorter election timeout. */
@@ -16,14 +16,14 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
   const { run, plan, counts } = stage;
   const random = run.random("replacements");
   const client = stage.connect("root");
-  const leavers = random.shuffle(stage.founders);
+  const leavers = random.shuffle(stage.initialMembers);
   for (const [at, joiner] of stage.joiners.entries()) {
     await run.sleep(random.integer({ from: 0, to: plan.faultsMs / 3 }));
     if (stage.phase !== "faults") return;
     const peerUrl = run.cluster.peerUrlOf(joiner);
     const isJoiner = ({ peerUrls }: ClusterMember) => peerUrls.includes(peerUrl);
     // A second voter that hasn't started would leave no majority to list the members.
-    const isLearner = random.chance(0.5) || stage.founders.length < 3;
+    const isLearner = random.chance(0.5) || stage.initialMembers.length < 3;
     const id = await change(stage, client, {
       request: () => client.cluster.add([peerUrl], { isLearner }),
       result: (members) => members.find(isJoiner)?.id,
@@ -31,7 +31,7 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
     run.cluster.join(joiner, id);
     counts["members joined"]++;
     if (stage.phase === "faults" && random.chance(0.35)) await readBeforeCatchUp(stage, joiner);
-    if (plan.hasAuth) await trespassOn(stage, joiner, "a caller without a user");
+    if (plan.hasAuth) await tryUnauthorizedCalls(stage, joiner, "a caller without a user");
     await change(stage, client, {
       request: () => client.cluster.promote(id),
       result: (members) => members.find((member) => member.id === id && !member.isLearner),
@@ -59,7 +59,7 @@ async function readBeforeCatchUp(stage: RunStage, joiner: string): Promise<void>
   if (member.running?.raftTerm !== 0) return;
   stage.run.inflict({ kind: "partition", target: joiner, ms: CUT_OFF_MS });
   await using client = stage.connect(undefined, { members: [joiner], requestTimeoutMs: CUT_OFF_MS - RETRY_MS });
-  await stage.expectRefusal(
+  await stage.expectRejection(
     "a get at a new member",
     client.get(SECRET_KEY, { serializable: true }),
     "member not ready",

@@ -13,7 +13,7 @@ const KEYS = 9 * KEYS_PER_TXN;
 
 export async function putWideBatch(stage: RunStage): Promise<void> {
   const random = stage.run.random("wide batch");
-  await using client = stage.connect("root", { members: random.shuffle(stage.founders) });
+  await using client = stage.connect("root", { members: random.shuffle(stage.initialMembers) });
   const reader = { stage, client, name: "the wide batch" };
   const query = { key: PREFIX, rangeEnd: END };
   const keys = Array.from({ length: KEYS }, (_, at) => PREFIX + String(at).padStart(4, "0"));
@@ -35,7 +35,7 @@ export async function putWideBatch(stage: RunStage): Promise<void> {
       for (const { key } of rangeResponse?.kvs ?? []) streamed.push(toText(key));
     stage.predict("the streamed keys of the wide batch", streamed, keys);
   };
-  await stage.unlessFailed(streamKeys(), "revision compacted", ...stage.streamRefusals);
+  await stage.unlessFailed(streamKeys(), "revision compacted", ...stage.expectedStreamErrors);
 
   const remove = async (): Promise<void> => {
     if (random.chance(0.5)) {

@@ -1,5 +1,5 @@
 // A `keelson simulate` worker that returns fake results.
 import { serve } from "../../../src/lab/campaign/serve.ts";
-import { madeUpRun } from "./made-up-runs.ts";
+import { fakeRun } from "./fake-runs.ts";
 
-serve((job) => (task) => madeUpRun(job, task));
+serve((job) => (task) => fakeRun(job, task));

@@ -3,7 +3,7 @@ import { Prng } from "../../../src/base/index.ts";
 import type { Job, Task, TaskReport } from "../../../src/lab/campaign/job.ts";
 
 /** The result of a task. Half of all runs fail, and all times have fractions. */
-export function madeUpRun(job: Job, { seed, config }: Task): TaskReport {
+export function fakeRun(job: Job, { seed, config }: Task): TaskReport {
   const prng = new Prng(`${seed}/${config}`);
   const upTo = (to: number) => prng.integer({ from: 0, to });
   const passed = prng.chance(0.5);

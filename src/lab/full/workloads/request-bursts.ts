@@ -16,7 +16,7 @@ const SPREAD_MS = 10;
 const PAUSES_MS = [1200, 1500, 10];
 
 /** Calls `onBegin` when the first volley begins. */
-export async function sendVolleys(stage: RunStage, member: string, onBegin: () => void): Promise<void> {
+export async function sendBursts(stage: RunStage, member: string, onBegin: () => void): Promise<void> {
   const { run, plan } = stage;
   const random = run.random(`volleys/${run.nowMs}`);
   const app: AppPlan = {

@@ -35,17 +35,17 @@ const REFUSALS = ["permission-denied", "unauthenticated", "invalid-argument"];
 const TIMEOUT_MS = 1500;
 const RPCS_TRIED = 8;
 
-export async function trespassOnAll(stage: RunStage): Promise<void> {
+export async function runUnauthorizedCalls(stage: RunStage): Promise<void> {
   const random = stage.run.random("trespasser");
   while (stage.phase === "faults") {
     await stage.run.sleep(random.integer({ from: 200, to: 3000 }));
     if (stage.phase === "faults")
-      await trespassOn(stage, random.pick(stage.run.members), random.pick(Object.keys(CALLERS) as Caller[]));
+      await tryUnauthorizedCalls(stage, random.pick(stage.run.members), random.pick(Object.keys(CALLERS) as Caller[]));
   }
 }
 
 /** Tries every action at once, as one caller. */
-export async function trespassOn(stage: RunStage, member: string, caller: Caller): Promise<void> {
+export async function tryUnauthorizedCalls(stage: RunStage, member: string, caller: Caller): Promise<void> {
   const { run, evidence, counts } = stage;
   const credentials = CALLERS[caller];
   await using client = stage.connect(undefined, { members: [member], credentials, requestTimeoutMs: TIMEOUT_MS });
@@ -56,8 +56,8 @@ export async function trespassOn(stage: RunStage, member: string, caller: Caller
       // A member that hasn't applied `auth enable` yet may serve older data (docs/reference/access-control.md). One
       // that joined later may not.
       const isLagging = revision !== undefined && revision <= (evidence.authRevision ?? 0);
-      if (!(isLagging && stage.founders.includes(member)))
-        evidence.trespasses.push({ caller, action, member, at: run.nowMs });
+      if (!(isLagging && stage.initialMembers.includes(member)))
+        evidence.unauthorizedCalls.push({ caller, action, member, at: run.nowMs });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (REFUSALS.includes(error.code)) counts["trespassers refused"]++;
@@ -70,7 +70,7 @@ export async function trespassOn(stage: RunStage, member: string, caller: Caller
  * Sends a sample of RPCs with insufficient credentials to an up-to-date member. The requests can be empty, because
  * authorization precedes validation.
  */
-export async function trespassByRpcs(stage: RunStage, member: string): Promise<void> {
+export async function tryUnauthorizedRpcs(stage: RunStage, member: string): Promise<void> {
   const random = stage.run.random("trespasser/rpcs");
   const caller = random.pick(["a caller without a user", "bob"] as const);
   const refusal = caller === "bob" ? "etcdserver: permission denied" : "etcdserver: user name is empty";
@@ -87,7 +87,7 @@ export async function trespassByRpcs(stage: RunStage, member: string): Promise<v
       if (outcome === undefined) return; // the leader may still change
       if (outcome === refusal) stage.counts["trespassers refused"]++;
       else
-        stage.evidence.trespasses.push({
+        stage.evidence.unauthorizedCalls.push({
           caller,
           action: `${method.name} (with "${outcome}")`,
           member,
@@ -116,7 +116,7 @@ export async function useExpiredToken(stage: RunStage, ttlMs: number): Promise<v
   const users = client.connection.unary(Auth.method.userList, {}, { kind: "read", metadata: { token } });
   if ((await stage.unlessFailed(users, "unauthenticated")) === undefined) counts["expired tokens refused"]++;
   else
-    evidence.trespasses.push({
+    evidence.unauthorizedCalls.push({
       caller: "root with an expired token",
       action: "UserList",
       member: "a member",
