@@ -1,6 +1,6 @@
-// Assertions state invariants; they stay on in production, because a replica that broke one must stop.
+// Assertions for invariants. They stay enabled in production, because a replica that violates an invariant must stop.
 
-/** Thrown when an invariant of the code is broken: a bug of ours, never the fault of an input. */
+/** Thrown when an invariant is violated. This indicates a bug in Keelson, not invalid input. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }

@@ -1,15 +1,15 @@
-// Reads what a ByteWriter wrote, also from bytes that anyone may have sent: nothing throws.
+// Decodes records written by ByteWriter. It never throws, so it is safe for untrusted input.
 import type { Lengths } from "./byte-writer.ts";
 import { isSameBytes, uint64, viewOf } from "./bytes.ts";
 import { decodeText, encodeText } from "./utf8.ts";
 
 const NO_BYTES = new Uint8Array(0);
 
-/** After the first fault every value is zero or empty; `wrong` says what the fault was. */
+/** After the first decoding error, every read returns zero or an empty value, and `wrong` describes the error. */
 export class ByteReader {
   private readonly lengths: Lengths;
   private readonly input: Uint8Array;
-  /** Made when it is needed: that takes as long as reading a put. */
+  /** Created lazily, because creating a DataView takes as long as decoding an entire put. */
   private view: DataView | undefined;
   private at = 0;
   private _wrong: string | undefined;
@@ -23,17 +23,17 @@ export class ByteReader {
     return this._wrong;
   }
 
-  /** Bytes that were not read yet; none after a fault. */
+  /** The number of unread bytes, or 0 after an error. */
   get left(): number {
     return this.input.length - this.at;
   }
 
-  /** Everything was read, without a fault. */
+  /** Whether the entire input has been read without an error. */
   get isWhole(): boolean {
     return this._wrong === undefined && this.left === 0;
   }
 
-  /** What was read makes no sense. */
+  /** Marks the input as invalid and skips the rest of it. Only the first error is kept. */
   fail(wrong: string): 0 {
     this._wrong ??= wrong;
     this.at = this.input.length;
@@ -81,7 +81,7 @@ export class ByteReader {
     return BigInt.asUintN(64, this.int64());
   }
 
-  /** Any number, also NaN and the infinite ones. */
+  /** Reads any double, including NaN and the infinities. */
   float64(): number {
     return this.take(8) ? this.numbers.getFloat64(this.at - 8, true) : 0;
   }
@@ -95,7 +95,7 @@ export class ByteReader {
   /** A float64 that is an integer from 0 to 2^53 - 1. */
   integer(): number {
     const value = this.safe(this.float64());
-    // As a float it would take an object of its own in each entry and message, and be slow as an index.
+    // Convert to a small integer. V8 would box a double in each entry and message, and doubles are slow as indexes.
     return value < 2 ** 31 ? value | 0 : value;
   }
 
@@ -112,14 +112,14 @@ export class ByteReader {
     return text;
   }
 
-  /** The value whose place in `values` the next byte gives. */
+  /** Reads one byte as an index into `values`. */
   oneOf<Value>(values: readonly [Value, ...Value[]]): Value {
     const value = values[this.uint8()];
     if (value === undefined) this.fail("a choice is none of those there are");
     return value ?? values[0];
   }
 
-  /** The elements of a list. A count that is too large is a fault where the bytes end, so it allocates nothing. */
+  /** Reads a length-prefixed list. An excessive length fails at the end of the input, without a large allocation. */
   list<Element>(element: (index: number) => Element): Element[] {
     const count = this.count();
     const elements: Element[] = [];

@@ -1,4 +1,4 @@
-// Writes flat binary records: numbers, texts and byte strings one after the other, little-endian, without names.
+// Encodes flat binary records: sequences of little-endian numbers, strings and byte strings, without field names.
 import { assert } from "./assert.ts";
 import { concatBytes, setUint64, viewOf } from "./bytes.ts";
 import { encodeText } from "./utf8.ts";
@@ -11,21 +11,21 @@ export type Lengths = "varint" | "uint32";
 
 /** Memory is allocated in blocks that grow up to about this size. */
 const BLOCK_BYTES_MAX = 64 * 1024;
-/** From this length on, copying a byte string costs more than sending it as a piece of its own. */
+/** Byte strings of at least this length are cheaper to send as a separate piece than to copy. */
 const SHARED_BYTES_MIN = 8 * 1024;
 
-/** What was written is taken with `finish` or `take`; the next record then begins behind it. */
+/** Builds records one after another. `finish` or `take` returns the current record and starts the next one. */
 export class ByteWriter {
   private readonly lengths: Lengths;
   private block: Uint8Array;
   private view: DataView;
-  /** What was written and not taken: #pieces, then the bytes of #block between #from and #at. */
+  /** The current record consists of `pieces`, followed by the bytes of `block` between `from` and `at`. */
   private pieces: Uint8Array[] = [];
   private piecesBytes = 0;
   private from = 0;
   private at = 0;
 
-  /** `blockBytes`: enough for a usual record, which is then written without copying. */
+  /** `blockBytes` is the initial block size. Make it large enough for a typical record, to avoid copying. */
   constructor(blockBytes: number, lengths: Lengths = "varint") {
     this.lengths = lengths;
     this.block = new Uint8Array(blockBytes);
@@ -46,7 +46,7 @@ export class ByteWriter {
     this.uint8(value ? 1 : 0);
   }
 
-  /** From 0 to 2^53 - 1; small ones take one byte. */
+  /** Writes an integer from 0 to 2^53 - 1. Values below 128 take one byte. */
   varint(value: number): void {
     assert(value >= 0, "a varint is not negative");
     this.reserve(8);
@@ -75,7 +75,7 @@ export class ByteWriter {
     this.at += 8;
   }
 
-  /** Any number, exactly. */
+  /** Writes any number without loss of precision. */
   float64(value: number): void {
     this.reserve(8);
     this.view.setFloat64(this.at, value, true);
@@ -108,14 +108,14 @@ export class ByteWriter {
     this.bytes(encodeText(value));
   }
 
-  /** Leaves out `length` bytes and returns them, to be filled in before the record is sent. */
+  /** Reserves `length` bytes and returns them, to be filled in before the record is sent. */
   skip(length: number): Uint8Array {
     this.reserve(length);
     this.at += length;
     return this.block.subarray(this.at - length, this.at);
   }
 
-  /** What was written behind the first `position` bytes, in pieces. */
+  /** Yields the current record from byte offset `position` onwards, in pieces. */
   *since(position: number): Generator<Uint8Array, void, undefined> {
     let end = 0;
     for (const piece of this.pieces) {
@@ -125,7 +125,7 @@ export class ByteWriter {
     if (this.at > this.from) yield this.block.subarray(Math.max(this.from, this.from + position - end), this.at);
   }
 
-  /** What was written, in pieces to be sent in this order. */
+  /** Ends the current record, and returns it as pieces that must be sent in order. */
   take(): readonly Uint8Array[] {
     this.endPiece();
     const pieces = this.pieces;
@@ -134,7 +134,7 @@ export class ByteWriter {
     return pieces;
   }
 
-  /** What was written, in one piece. */
+  /** Ends the current record, and returns it as a single array. */
   finish(): Uint8Array {
     if (this.pieces.length > 0) return concatBytes(this.take());
     const record = this.block.subarray(this.from, this.at);

@@ -1,4 +1,4 @@
-// Numbers at fixed places in bytes, little-endian; 64-bit places hold integers up to 2^53 - 1.
+// Byte array helpers. 64-bit fields are little-endian, and hold integers up to 2^53 - 1.
 
 const HIGH = 2 ** 32;
 
@@ -11,7 +11,7 @@ export function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / HIGH), true);
 }
 
-/** May be beyond 2^53 - 1, and then not exact, in bytes that this program did not write. */
+/** Reads a 64-bit unsigned integer. With untrusted input, the result may exceed 2^53 - 1 and lose precision. */
 export function uint64(view: DataView, at: number): number {
   return view.getUint32(at, true) + view.getUint32(at + 4, true) * HIGH;
 }

@@ -1,8 +1,8 @@
-// The port to time. A process passes Node's clock (db/adapters/system-clock.ts); a simulation passes a virtual one.
+// The clock interface. Production uses db/adapters/system-clock.ts, and simulations use a virtual clock.
 
-/** The time, and callbacks that run later. No method calls `act` before it returns. */
+/** Provides the current time and timers. No method calls `act` synchronously. */
 export interface Clock {
-  /** Monotonic time in ms; only differences count. */
+  /** Monotonic time in milliseconds, from an arbitrary origin. */
   now(): number;
   /** Milliseconds since 1970. It may jump in both directions. */
   wallMs(): number;
@@ -15,6 +15,6 @@ export interface Clock {
 }
 
 export interface Timer {
-  /** Does nothing if the timer has already ended. */
+  /** Does nothing if the timer has already fired or been cancelled. */
   cancel(): void;
 }

@@ -3,10 +3,10 @@
 /** A member's id: 64 bits, unsigned. */
 export type MemberId = bigint;
 
-/** What the cluster knows about one of its members besides its vote. */
+/** A member's metadata, excluding its voting status. */
 export interface MemberAttributes {
   readonly id: MemberId;
-  /** Empty until the member has started and published itself, and so are its client URLs. */
+  /** The name and the client URLs are empty until the member has started and published its attributes. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -18,7 +18,7 @@ export interface ClusterMember extends MemberAttributes {
 
 export type AlarmType = "nospace" | "corrupt";
 
-/** "nospace": puts and grants are refused. "corrupt": everything that changes keys is refused. */
+/** A "nospace" alarm rejects puts and lease grants. A "corrupt" alarm rejects all changes to keys. */
 export interface Alarm {
   readonly memberId: MemberId;
   readonly type: AlarmType;

@@ -1,14 +1,14 @@
 // The confidence interval of a proportion.
 
-/** A share in 0 .. 1 with the bounds that hold it with 95 % confidence. */
+/** The bounds of a 95% confidence interval for a proportion, each from 0 to 1. */
 export interface Interval {
   readonly low: number;
   readonly high: number;
 }
 
 /**
- * Wilson's score interval with 95 % confidence for a share seen as `successes` of `trials`; 0 .. 1 when there were
- * none. Unlike the normal approximation it says something useful about 10 passes of 10.
+ * Returns the 95% Wilson score interval for `successes` out of `trials`, or [0, 1] if there were no trials. Unlike the
+ * normal approximation, it remains useful for extreme results such as 10 out of 10.
  */
 export function wilsonInterval({ successes, trials }: { successes: number; trials: number }): Interval {
   if (trials === 0) return { low: 0, high: 1 };

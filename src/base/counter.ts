@@ -1,10 +1,10 @@
-// The arithmetic of a counter: a value that is a whole number in decimal. The store and the client must agree on it.
+// Counter arithmetic, shared by the store and the client. A counter is a value that holds a decimal integer.
 
 export type CounterRefusal = "not-a-counter" | "counter-overflow";
 
 const [MINUS, ZERO] = [0x2d, 0x30];
 
-/** The counter's number plus `delta`. Undefined counts as 0. All three numbers must be safe integers. */
+/** Adds `delta` to a counter, treating a missing value as 0. The operands and the sum must be safe integers. */
 export function addToCounter(value: Uint8Array | undefined, delta: number): number | CounterRefusal {
   const before = value === undefined ? 0 : parseDecimal(value);
   if (before === undefined) return "not-a-counter";
@@ -12,7 +12,7 @@ export function addToCounter(value: Uint8Array | undefined, delta: number): numb
   return [before, delta, sum].every(Number.isSafeInteger) ? sum : "counter-overflow";
 }
 
-/** Inexact beyond the safe integers, but such a number never rounds to a safe one. */
+/** Parses a decimal integer. A value outside the safe range loses precision, but never rounds into that range. */
 function parseDecimal(text: Uint8Array): number | undefined {
   const first = text[0] === MINUS ? 1 : 0;
   if (text.length === first) return undefined;

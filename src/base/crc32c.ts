@@ -1,19 +1,20 @@
-// CRC-32C (Castagnoli), reflected, sixteen bytes a step (Kounavis and Berry's slicing).
+// CRC-32C (Castagnoli, reflected), computed 16 bytes per step with Kounavis and Berry's slicing algorithm.
 import { assert } from "./assert.ts";
 
 const POLYNOMIAL = 0x82f63b78;
 const STEP_BYTES = 16;
-/** A slice of 256 words for each byte of a step. */
+/** One lookup table (slice) of 256 words for each of the 16 bytes in a step. */
 const TABLE = table();
 /**
- * Words are read from a copy of the input. For a row of the store, creating a DataView would take as long as the CRC.
+ * The input is copied into this buffer, which has a reusable DataView. For a typical store row, creating a new DataView
+ * would take as long as computing the CRC.
  */
 const COPY = new Uint8Array(4096);
 const COPY_VIEW = new DataView(COPY.buffer);
 /** For fewer bytes, copying takes longer than it saves. */
 const COPIED_BYTES_MIN = 32;
 
-/** The checksum of `bytes[from..to)`; `before` is that of what precedes them: crc(a + b) = crc(b, crc(a)). */
+/** Returns the checksum of `bytes[from..to)`. To continue a checksum, pass the previous result as `before`. */
 export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.length } = {}): number {
   assert(to <= bytes.length, "a checksum covers bytes that exist");
   const words = TABLE; // V8 would load and check a variable of the module at each use
@@ -30,7 +31,7 @@ export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.len
   return ~crc >>> 0;
 }
 
-/** Continues `before` over the first `length` bytes of the copy, a whole number of steps. */
+/** Updates the CRC `before` with the first `length` bytes of COPY. `length` is a multiple of STEP_BYTES. */
 function overCopy(before: number, length: number): number {
   const words = TABLE;
   const view = COPY_VIEW;
@@ -45,7 +46,7 @@ function overCopy(before: number, length: number): number {
   return crc;
 }
 
-/** The words of four slices from `slice` on, for the four bytes of `bits`: the highest byte comes first. */
+/** Looks up the bytes of `bits`, highest first, in four consecutive slices from `slice`, and XORs the results. */
 function fourBytes(words: Int32Array, slice: number, bits: number): number {
   const first = slice << 8;
   return (

@@ -16,8 +16,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 
 /**
- * The milliseconds of a duration such as "1h30m", "100ms" or "0". Undefined for any other text, negative durations
- * included.
+ * Parses a duration such as "1h30m", "100ms" or "0" into milliseconds. Returns undefined for an invalid or negative
+ * duration.
  */
 export function parseDurationMs(text: string): number | undefined {
   if (text === "0") return 0;

@@ -1,7 +1,7 @@
-// The base of usage errors, and functions on caught values. JavaScript can throw anything, not only an Error.
+// The base class of usage errors, and helpers for caught values, which need not be Error instances.
 
 /**
- * A mistake that the user can correct, such as a wrong flag or an invalid file. The command line prints its message
+ * A mistake that the user can correct, such as a wrong flag or an invalid file. The CLI prints its message
  * without a stack trace, and exits with status 2.
  */
 export abstract class UsageError extends Error {}
@@ -21,10 +21,7 @@ export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-/**
- * Whether a system call failed (disk full, permission denied, no such file): a fault of the environment, not of the
- * program.
- */
+/** Whether the error comes from a failed system call (such as a full disk or a missing file) rather than a bug. */
 export function isSystemError(error: unknown): error is Error & { readonly code?: string } {
   return error instanceof Error && "syscall" in error;
 }

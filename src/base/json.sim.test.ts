@@ -32,7 +32,7 @@ test("it accepts exactly what JSON.parse accepts", () => {
     fc.nat(1),
     (json, place, typed, lost) => {
       const at = place % (json.length + 1);
-      // The brackets make it check a valid text, too.
+      // The many brackets force the syntax check to run on valid input too.
       const text = `["${"[".repeat(JSON_DEPTH_MAX)}",${json.slice(0, at)}${typed}${json.slice(at + lost)}]`;
       let expected: unknown;
       try {

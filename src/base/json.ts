@@ -1,14 +1,14 @@
-// JSON from users' files. JSON.parse alone names no place for most errors, and accepts any depth, which then overflows
-// the stack of whatever walks the value.
+// Parses JSON from user-supplied files. JSON.parse reports no position for most errors, and accepts unlimited nesting,
+// which can overflow the stack in code that traverses the result.
 import { printable } from "./printable.ts";
 
-/** The maximum number of arrays and objects around a value. */
+/** The maximum nesting depth of arrays and objects. */
 export const JSON_DEPTH_MAX = 2000;
 
-/** A text that isn't JSON, or is nested too deeply. The message is one line, and ends with the place. */
+/** Thrown for invalid or too deeply nested JSON. The message is one line, and ends with the line and column. */
 export class JsonError extends Error {
   override readonly name = "JsonError";
-  /** Counts from 1. */
+  /** The 1-based line number. */
   readonly line: number;
   /** The index in the text at which parsing failed. */
   readonly offset: number;
@@ -65,7 +65,7 @@ export function* splitJsonRecords(text: string): Generator<{ readonly json: stri
   }
 }
 
-/** Most texts can't be too deep, and counting is much quicker than checking. */
+/** Whether the text has enough brackets to exceed the depth limit. This is much faster than a syntax check. */
 function hasManyBrackets(text: string): boolean {
   if (text.length <= JSON_DEPTH_MAX) return false;
   let count = 0;
@@ -84,7 +84,7 @@ const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const UNESCAPED = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 
-/** Throws JsonError at the first mistake. */
+/** Throws JsonError at the first syntax error. */
 function checkSyntax(text: string): void {
   const scanner = new Scanner(text);
   scanner.skipValue();

@@ -20,7 +20,7 @@ export function printableLines(text: string): string {
 
 /**
  * Copies plain data, such as a report, with every string and field name escaped, so that it can be laid out and
- * painted.
+ * coloured.
  */
 export function printableCopy<Value>(value: Value, escapeText = printableLines): Value {
   const copy = (part: unknown): unknown => {

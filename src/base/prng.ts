@@ -11,7 +11,7 @@ export class Prng {
   private c: number;
   private counter = 1;
 
-  /** `seed` is a number or a text; texts make independent streams, for example `${seed}/link/0000/0001`. */
+  /** Use different string seeds for independent streams, for example `${seed}/link/0000/0001`. */
   constructor(seed: number | string) {
     const text = String(seed);
     this.a = fnv1a(text, 0x811c9dc5);

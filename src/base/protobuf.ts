@@ -1,5 +1,5 @@
-// The little of protobuf's wire format that etcd's messages and the records of the store need: varints and byte strings
-// in numbered fields.
+// The subset of the protobuf wire format that etcd's messages and the store's records use: varint and length-delimited
+// fields.
 import { assert } from "./assert.ts";
 
 const VARINT = 0;
@@ -14,24 +14,22 @@ function varintLength(value: number): number {
   return length;
 }
 
-/** Lengths and writing of the fields of one message. A field that is zero or empty is left out, as proto3 does. */
+/** Computes field sizes and encodes one message. As in proto3, zero and empty fields are omitted. */
 export class MessageWriter {
   private readonly output: Uint8Array;
   private at = 0;
 
-  /** Writes into `bytes`, which have room for the message. */
+  /** Writes into `bytes`, which must be large enough for the message. */
   constructor(bytes: Uint8Array) {
     this.output = bytes;
   }
 
-  /** Bytes that `value` (an integer from 0 to 2^53 - 1) takes as a varint. */
+  /** Returns the encoded size of `value` (an integer from 0 to 2^53 - 1) as a varint. */
   static varintLength(value: number): number {
     return varintLength(value);
   }
 
-  /**
-   * Bytes of a message or byte string of `length` bytes within another message, with its tag (below 16) and its length.
-   */
+  /** Returns the size of a length-delimited field, including its tag and length. The field number must be below 16. */
   static nestedLength(length: number): number {
     return 1 + varintLength(length) + length;
   }
@@ -59,12 +57,12 @@ export class MessageWriter {
     if (value !== 0n) this.explicitInt64(field, value);
   }
 
-  /** Also a zero, for a field whose presence says something. */
+  /** Writes the field even if it is zero, for fields with explicit presence. */
   explicitInt64(field: number, value: bigint): void {
     this.varint((field << 3) | VARINT);
     if (value >= 0n && value < TWO_TO_28_BIG) return this.varint(Number(value));
     let rest = BigInt.asUintN(64, value);
-    // Four groups of seven bits at a time: arithmetic on bigints is what costs.
+    // Process 28 bits at a time, because bigint arithmetic is slow.
     for (; rest >= TWO_TO_28_BIG; rest >>= 28n) {
       const low = Number(rest & MASK_28);
       for (let shift = 0; shift < 28; shift += 7) this.byte(((low >>> shift) & 127) | 128);
@@ -76,7 +74,7 @@ export class MessageWriter {
     if (value.length > 0) this.explicitBytes(field, value);
   }
 
-  /** Also an empty string or message. */
+  /** Writes the field even if it is empty. */
   explicitBytes(field: number, value: Uint8Array): void {
     this.varint((field << 3) | BYTES);
     this.varint(value.length);
@@ -84,25 +82,25 @@ export class MessageWriter {
     this.at += value.length;
   }
 
-  /** The head of a message of `length` bytes within this one, whose fields follow. */
+  /** Writes the tag and length of a nested message. The caller writes its fields next. */
   message(field: number, length: number): void {
     this.varint((field << 3) | BYTES);
     this.varint(length);
   }
 
-  /** Fields that were written before. */
+  /** Appends fields that are already encoded. */
   fields(encoded: Uint8Array): void {
     this.output.set(encoded, this.at);
     this.at += encoded.length;
   }
 
-  /** The message; its length must be what was announced. */
+  /** Returns the encoded message, which must fill the buffer exactly. */
   finish(): Uint8Array {
     assert(this.at === this.output.length, "a message is as long as its fields");
     return this.output;
   }
 
-  /** What was written, if that may be less than there was room for. */
+  /** Returns the bytes written so far, which need not fill the buffer. */
   written(): Uint8Array {
     assert(this.at <= this.output.length, "a message has room");
     return this.output.subarray(0, this.at);
@@ -120,8 +118,8 @@ export class MessageWriter {
 }
 
 /**
- * Reads the fields of a message one after the other. Throws AssertionError for what is no message: in a store that is a
- * broken invariant.
+ * Reads the fields of a message in order. Throws AssertionError for malformed input, because a malformed record in the
+ * store violates an invariant.
  */
 export class MessageReader {
   private readonly input: Uint8Array;
@@ -132,7 +130,7 @@ export class MessageReader {
     this.input = bytes;
   }
 
-  /** Bytes that were read. */
+  /** The number of bytes read so far. */
   get position(): number {
     return this.at;
   }

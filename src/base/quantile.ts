@@ -1,9 +1,6 @@
 // Quantiles of samples and of histograms.
 
-/**
- * The nearest-rank quantile: the smallest value that at least `share` (0 to 1) of the values don't exceed. Undefined
- * without values.
- */
+/** Returns the nearest-rank quantile for `share` (0 to 1), or undefined if `values` is empty. */
 export function quantile(values: readonly number[], share: number): number | undefined {
   return Float64Array.from(values).sort()[rankOf(share, values.length) - 1];
 }
@@ -22,7 +19,7 @@ export function histogramQuantile(
   return undefined;
 }
 
-/** The middle value, or the mean of the two middle ones. Undefined without values. */
+/** Returns the middle value or the mean of the two middle values, or undefined if `values` is empty. */
 export function median(values: readonly number[]): number | undefined {
   const sorted = Float64Array.from(values).sort();
   const lower = sorted[Math.ceil(sorted.length / 2) - 1];
@@ -30,7 +27,7 @@ export function median(values: readonly number[]): number | undefined {
   return lower === undefined || upper === undefined ? undefined : (lower + upper) / 2;
 }
 
-/** Counts from 1. */
+/** Returns the 1-based rank of a quantile. */
 function rankOf(share: number, total: number): number {
   return Math.max(1, Math.ceil(share * total));
 }

@@ -1,6 +1,6 @@
 // Shell quoting, for commands that a user copies.
 
-/** A word that a POSIX shell takes as it is. */
+/** Matches a word that needs no quoting in a POSIX shell. */
 const PLAIN_WORD = /^[\w./=:@%+,-]+$/;
 
 /** Joins words into a command line. It quotes those that need it, and those that match `alsoQuote`. */

@@ -1,9 +1,9 @@
 // Suggestions for a misspelt name: a flag, a variable, a key of a file, a command.
 
 /**
- * The known names that are closest to `name`; none if no name is close. Case is ignored, and "_" equals "-". A name is
- * close if it is one edit away, or two if it has more than five characters. Names of one or two characters are close to
- * too many, and must match.
+ * Returns the known names that are closest to `name`, ignoring case and treating "_" as "-". A name may be one edit
+ * away, or two if `name` has more than five characters. Names of one or two characters must match exactly, because they
+ * would be close to too many others.
  */
 export function similarNames(name: string, known: Iterable<string>): readonly string[] {
   const wanted = normalized(name);
@@ -15,7 +15,7 @@ export function similarNames(name: string, known: Iterable<string>): readonly st
   return close.filter(({ edits }) => edits === fewest).map(({ one }) => one);
 }
 
-/** "; did you mean a or b?", to end an error with; empty without names. */
+/** Returns an error message suffix such as "; did you mean a or b?", or "" if there are no names. */
 export function didYouMean(names: readonly string[]): string {
   return names.length === 0 ? "" : `; did you mean ${names.join(" or ")}?`;
 }

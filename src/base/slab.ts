@@ -1,5 +1,5 @@
-// Byte arrays that are cut from larger blocks. One of its own costs a call of malloc and work for the garbage
-// collector: ten times as much.
+// A slab allocator for byte arrays. Allocating each array separately costs ten times as much in malloc calls and
+// garbage collection.
 
 const BLOCK_BYTES = 32 * 1024;
 
@@ -8,7 +8,7 @@ export class Slab {
   private block = new ArrayBuffer(0);
   private at = 0;
 
-  /** `length` zero bytes that were never handed out before. */
+  /** Returns a zero-filled array of `length` bytes. Memory is never reused. */
   allocate(length: number): Uint8Array {
     if (length > BLOCK_BYTES / 8) return new Uint8Array(length);
     if (this.at + length > this.block.byteLength) {
@@ -20,7 +20,7 @@ export class Slab {
   }
 }
 
-/** The same bytes in memory of their own, to be kept for long without holding on to a block. */
+/** Copies `bytes` if it is part of a larger buffer, so that a long-lived reference doesn't retain a whole block. */
 export function unshared(bytes: Uint8Array): Uint8Array {
   return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 }

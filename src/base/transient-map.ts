@@ -11,7 +11,7 @@ interface Cell<Value> {
   value: Value | undefined;
 }
 
-/** Like Map, in the order of insertion. It may be changed while it is iterated. */
+/** Like Map, it iterates in insertion order, and may be modified during iteration. */
 export class TransientMap<Key, Value extends object> {
   private readonly cells = new Map<Key, Cell<Value>>();
 
@@ -31,7 +31,7 @@ export class TransientMap<Key, Value extends object> {
     this.cells.set(key, { value });
   }
 
-  /** Returns the value that it had. */
+  /** Deletes the entry and returns its value, if any. */
   delete(key: Key): Value | undefined {
     const cell = this.cells.get(key);
     if (cell === undefined) return undefined;

@@ -1,8 +1,8 @@
-// Texts as bytes in files and messages; the pure folders know no TextEncoder.
+// UTF-8 encoding and decoding for the platform-independent layers, which cannot use TextEncoder.
 
-/** So many arguments fit on any stack. */
+/** The maximum number of arguments per String.fromCharCode call, to avoid a stack overflow. */
 const ARGUMENTS_MAX = 1024;
-/** So few characters are joined one by one in less time than it takes to pass them as arguments. */
+/** Up to this length, concatenating characters is faster than passing them all to String.fromCharCode. */
 const JOINED_MAX = 8;
 
 /** The UTF-8 bytes of a text. */
@@ -28,7 +28,7 @@ function encodeBeyondAscii(text: string): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** The text of UTF-8 bytes that encodeText wrote. */
+/** Decodes UTF-8 produced by encodeText. The input is not validated. */
 export function decodeText(bytes: Uint8Array): string {
   if (bytes.length > JOINED_MAX && isAscii(bytes)) return textOfAscii(bytes);
   let text = "";

@@ -16,7 +16,7 @@ const request = (path: string): Uint8Array =>
     { name: ":authority", value: "test" },
   ]);
 
-/** A connection over a socket, as a shell makes one. */
+/** Connects a ClientConnection to a TCP socket. */
 class Client implements AsyncDisposable {
   readonly connection: ClientConnection;
   readonly #socket: net.Socket;
@@ -73,7 +73,7 @@ function exchange(client: Client, path: string): Exchange {
 
 type Serve = (stream: http2.ServerHttp2Stream, path: string) => void;
 
-/** Node's own server; every request is answered by `serve`. */
+/** Starts a node:http2 server that handles every request with `serve`. */
 async function nodeServer(serve: Serve, settings: http2.Settings = {}) {
   const server = http2.createServer({ settings });
   const sessions = new Set<http2.ServerHttp2Session>();
@@ -220,7 +220,7 @@ test("a client may give up any number of calls at once, also while nothing can b
   assert.ok(!client.isClosed);
 });
 
-/** Our client, and our server as an echo. `carry` passes on the output of each, in pieces. */
+/** Connects our client to our server, which echoes requests. `carry` delivers each side's output in chunks. */
 function connectedPair(): { readonly client: ClientConnection; readonly carry: (pieceBytes: number) => void } {
   const server: ServerConnection = new ServerConnection({
     outputReady: () => undefined,

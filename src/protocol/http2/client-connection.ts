@@ -6,9 +6,9 @@ import { ConnectionError, ERROR, PREFACE, SETTING, STREAM_ID_MAX } from "./frame
 import type { Headers } from "./header-reader.ts";
 
 export interface ClientConnectionOptions extends CommonOptions {
-  /** The server's first settings have arrived: streams can be opened. */
+  /** Called when the server's first SETTINGS frame arrives, after which streams can be opened. */
   readonly ready: () => void;
-  /** A stream has ended, for any reason. */
+  /** Called when a stream has ended for any reason. */
   readonly closed: (stream: ClientStream) => void;
 }
 
@@ -26,7 +26,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     this.sendSettings([[SETTING.enablePush, 0]]);
   }
 
-  /** Whether a further stream can be opened now. Not if the server is shutting down, or its limit is reached. */
+  /** Whether another stream can be opened now. False if the server is shutting down or at its stream limit. */
   get canOpen(): boolean {
     return this.freeStreams > 0;
   }
@@ -41,7 +41,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     return this.state !== "open" || this.nextStream > STREAM_ID_MAX;
   }
 
-  /** Frames of responses received; answers to pings and settings don't count. */
+  /** The number of response frames received, excluding PING and SETTINGS acknowledgements. */
   get responseFrames(): number {
     return this._responseFrames;
   }
@@ -51,7 +51,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     return this._isPingPending;
   }
 
-  /** Starts a request with a header block made by `encodeHeaders`. Only while `canOpen`. */
+  /** Starts a request with a header block made by `encodeHeaders`. Requires `canOpen`. */
   open(headers: Uint8Array, listener: ResponseListener): ClientStream {
     const stream = new ClientStream(this.nextStream, { port: this.sender, windowBytes: this.windowBytes });
     this.nextStream += 2;
@@ -61,7 +61,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     return stream;
   }
 
-  /** Makes the server send something, whatever else it does. */
+  /** Sends a PING, which the server must acknowledge even if it has no response to send. */
   ping(): void {
     this._isPingPending = true;
     this.sender.ping();
@@ -99,7 +99,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     stream.listener?.data(bytes);
   }
 
-  /** The data was in flight when we reset the stream. */
+  /** Ignores data that was in flight when we reset the stream. */
   protected lateData(): void {}
 
   protected remoteEnded(stream: ClientStream): void {

@@ -4,8 +4,11 @@ import type { HeaderField } from "./hpack/static-table.ts";
 import { Stream } from "./stream.ts";
 
 /**
- * How a stream ended: with its whole response; `refused`, so that the server has certainly not processed the request;
- * `reset` by the server for another reason, `code` being one of ERROR; or `lost` with its connection.
+ * How a stream ended:
+ * - `complete`: the entire response arrived.
+ * - `refused`: the server is guaranteed not to have processed the request.
+ * - `reset`: the stream was reset for another reason. `code` is one of ERROR.
+ * - `lost`: the connection was lost.
  */
 export type StreamEnd =
   | { readonly type: "complete" }
@@ -17,11 +20,11 @@ export type StreamEnd =
 export interface ResponseListener {
   /** The headers of the response, or the trailers after its data. */
   headers(fields: readonly HeaderField[]): void;
-  /** A view, valid during the call only. */
+  /** Receives part of the response body. `bytes` is valid only during the call. */
   data(bytes: Uint8Array): void;
   /** The stream has ended. Called once, and not after `reset()`. */
   ended(end: StreamEnd): void;
-  /** All data given so far has been sent. */
+  /** Called when all queued data has been sent. */
   drained(): void;
 }
 
@@ -36,7 +39,7 @@ export class ClientStream extends Stream {
     return this.isOver || this.request !== "open";
   }
 
-  /** The request is complete. */
+  /** Ends the request after any queued data. */
   end(): void {
     if (this.isClosed) return;
     this.request = "ending";
@@ -59,7 +62,7 @@ export class ClientStream extends Stream {
     this.finish({ type: "lost" });
   }
 
-  /** For the connection: the stream has ended. */
+  /** Called by the connection to close the stream and notify the listener. */
   finish(end: StreamEnd): void {
     if (this.isOver) return;
     // §8.1: the response may be complete before the request is. The server wants no more of the request.

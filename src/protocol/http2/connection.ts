@@ -1,5 +1,5 @@
-// The stream state machine that both sides of an HTTP/2 connection share (RFC 9113). It is a function of bytes: no
-// socket, no clock. receiver.ts decodes the peer's frames, and sender.ts encodes ours.
+// The stream state machine shared by both sides of an HTTP/2 connection (RFC 9113). It performs no I/O and uses no
+// clock. receiver.ts decodes incoming frames, and sender.ts encodes outgoing frames.
 import { TransientMap, unreachable } from "../../base/index.ts";
 import { ConnectionError, DEFAULT_WINDOW_BYTES, ERROR, FRAME, SETTING, type Settings } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
@@ -9,9 +9,9 @@ import { Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 
 export interface CommonOptions {
-  /** There is output, after there was none. */
+  /** Called when output becomes available. */
   readonly outputReady: () => void;
-  /** Bytes of names and values in the headers of one message. */
+  /** The maximum total size of the header names and values in one message. */
   readonly headerListBytesMax?: number;
   /** Bytes that the peer may send before a window update, on each stream and on the connection. */
   readonly windowBytes?: number;
@@ -19,11 +19,11 @@ export interface CommonOptions {
 
 const WINDOW_BYTES = 1_048_576;
 const HEADER_LIST_BYTES_MAX = 65_536;
-/** Frames handled at once; the rest follows in later turns of the event loop. A call needs two or three. */
+/** The maximum number of frames handled per event loop iteration. An RPC needs two or three frames. */
 const TURN_FRAMES = 512;
 const NO_BYTES = new Uint8Array(0);
 
-/** The shell passes on what the socket receives, and writes what `takeOutput` returns. */
+/** The owner of the socket passes incoming bytes to `receive`, and writes the result of `takeOutput`. */
 export abstract class BaseConnection<S extends Stream> {
   protected readonly sender: Sender;
   protected readonly streams = new TransientMap<number, S>();
@@ -31,7 +31,7 @@ export abstract class BaseConnection<S extends Stream> {
   protected state: "open" | "going-away" | "closed" = "open";
   private readonly receiver: Receiver;
   private readonly headerListBytesMax: number;
-  /** Received, and not yet returned to the peer's window. */
+  /** Received bytes for which no connection-level WINDOW_UPDATE has been sent yet. */
   private unacknowledged = 0;
   private _hasSettings = false;
 
@@ -57,12 +57,12 @@ export abstract class BaseConnection<S extends Stream> {
     return this._hasSettings;
   }
 
-  /** The stream whose headers have begun, and are not complete. Until then no other frame can arrive. */
+  /** The stream with an incomplete header block, if any. No other frames may arrive until the block is complete. */
   get unfinishedHeaders(): number | undefined {
     return this.receiver.unfinishedHeaders;
   }
 
-  /** Bytes of data that wait for the peer's window, or for their turn. */
+  /** The number of data bytes that are queued behind flow control or other streams. */
   get queuedBytes(): number {
     return this.sender.queuedBytes;
   }
@@ -73,8 +73,8 @@ export abstract class BaseConnection<S extends Stream> {
   }
 
   /**
-   * Handles bytes from the peer. False: they hold more frames than one turn of the event loop should handle; call
-   * `receive` again, without bytes, in a later one. An error in the protocol ends the connection with GOAWAY.
+   * Handles bytes from the peer. Returns false if the frame limit for one event loop iteration was reached. In that
+   * case, call `receive` without arguments in a later iteration. A protocol error closes the connection with GOAWAY.
    */
   receive(bytes: Uint8Array = NO_BYTES): boolean {
     if (this.state === "closed") return true;
@@ -99,12 +99,12 @@ export abstract class BaseConnection<S extends Stream> {
     return this.sender.take();
   }
 
-  /** The socket has written what was taken last, and holds none of it. */
+  /** Call this when the socket has written the last `takeOutput` result and no longer references its buffers. */
   outputWritten(): void {
     this.sender.written();
   }
 
-  /** The socket is closed. */
+  /** Call this when the socket has closed. */
   abstract lost(): void;
 
   /** The last stream of the peer that was processed, for GOAWAY. */
@@ -113,7 +113,7 @@ export abstract class BaseConnection<S extends Stream> {
   protected abstract isIdle(id: number): boolean;
   protected abstract headersReceived(headers: Headers): void;
   protected abstract dataReceived(stream: S, bytes: Uint8Array): void;
-  /** Data on a stream that has ended. */
+  /** Handles a DATA frame on a closed stream. */
   protected abstract lateData(id: number): void;
   /** The peer has ended its side of a stream. */
   protected abstract remoteEnded(stream: S): void;
@@ -134,7 +134,7 @@ export abstract class BaseConnection<S extends Stream> {
     if (this.windowBytes > DEFAULT_WINDOW_BYTES) this.sender.windowUpdate(0, this.windowBytes - DEFAULT_WINDOW_BYTES);
   }
 
-  /** The peer broke the rules of one stream. The others continue. */
+  /** Handles a stream error by resetting the stream. Other streams are unaffected. */
   protected failStream(stream: S, code: number): void {
     this.sender.reset(stream, code);
     this.streamReset(stream, code);

@@ -1,8 +1,8 @@
-// The streams that the server ended before the client had ended its request: by an early response, a refusal or an
-// error.
+// Tracks streams that the server closed before the client finished its request, because of an early response, a
+// rejection or an error.
 //
-// Frames of such a stream may still be in flight, and must be ignored (RFC 9113, §5.1). On a stream that the client
-// itself ended they are an error.
+// Frames for such a stream may still be in flight, and must be ignored (RFC 9113, §5.1). In contrast, frames on a
+// stream that the client has ended are an error.
 
 const REMEMBERED_MAX = 10_000;
 

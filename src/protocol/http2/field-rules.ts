@@ -2,13 +2,13 @@
 // reset.
 import type { HeaderField } from "./hpack/static-table.ts";
 
-/** A field as it arrived. */
+/** A received header field with its classification. */
 export interface ReceivedField extends HeaderField {
-  /** One of KIND. Determined once: most fields come from the table again and again. */
+  /** One of KIND. It is cached here, because most fields are reused from the HPACK table many times. */
   readonly kind: number;
 }
 
-/** The kinds of fields, each with a bit of its own. */
+/** Header field kinds, as bit flags. */
 export const KIND = {
   method: 1,
   scheme: 2,
@@ -18,7 +18,7 @@ export const KIND = {
   status: 16,
   regular: 32,
   contentLength: 64,
-  /** It must not occur in any message. */
+  /** A field that is not allowed in any message. */
   malformed: 128,
 } as const;
 
@@ -33,7 +33,7 @@ const REQUIRED = KIND.method | KIND.scheme | KIND.path;
 /** Visible ASCII without upper case, and without the colon that begins the names of pseudo-header fields. */
 const NAME = /^[!-9;-@[-~]+$/;
 const FORBIDDEN_IN_VALUES = /[\0\r\n]/;
-/** §8.2.2: fields about an HTTP/1.1 connection. */
+/** §8.2.2: connection-specific HTTP/1.1 fields, which HTTP/2 forbids. */
 export const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
@@ -46,7 +46,7 @@ export function receivedField(name: string, value: string): ReceivedField {
   return { name, value, kind: isValue(value) ? kindOf(name, value) : KIND.malformed };
 }
 
-/** §8.2.1: neither begins nor ends with white space. */
+/** §8.2.1: a valid value has no leading or trailing white space, and no NUL, CR or LF. */
 function isValue(value: string): boolean {
   return !(
     isSpace(value.charCodeAt(0)) ||
@@ -87,7 +87,7 @@ export function areTrailers(fields: readonly ReceivedField[]): boolean {
   return fields.every(({ kind }) => kind === KIND.regular || kind === KIND.contentLength);
 }
 
-/** The declared length of the body; undefined: none, NaN: malformed or contradictory. */
+/** Returns the declared body length, undefined if there is none, or NaN if it is malformed or contradictory. */
 export function contentLength(fields: readonly ReceivedField[]): number | undefined {
   let length: number | undefined;
   for (const { kind, value } of fields) {

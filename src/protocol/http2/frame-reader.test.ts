@@ -13,7 +13,7 @@ const anyFrame = fc.record({
   payload: fc.uint8Array({ maxLength: 300 }),
 });
 
-/** The frames in bytes that arrive in pieces of these lengths, again and again. */
+/** Parses `bytes` into frames, feeding the reader chunks whose sizes cycle through `lengths`. */
 function read(bytes: Uint8Array, lengths: readonly number[]): Frame[] {
   const reader = new FrameReader({ peer: "client" });
   const frames: Frame[] = [];

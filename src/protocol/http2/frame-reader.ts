@@ -1,4 +1,4 @@
-// The splitting of a peer's bytes into frames (RFC 9113, §3.4 and §4.1).
+// Splits the incoming byte stream into frames (RFC 9113, §3.4 and §4.1).
 import {
   ConnectionError,
   DEFAULT_FRAME_BYTES_MAX,
@@ -20,7 +20,7 @@ export class FrameReader {
     this.expects = peer === "client" ? "preface" : "settings";
   }
 
-  /** More bytes; frames that were returned before become invalid. */
+  /** Appends input. This invalidates previously returned frames. */
   push(bytes: Uint8Array): void {
     const rest = this.bytes.length - this.at;
     if (rest === 0) {
@@ -34,7 +34,7 @@ export class FrameReader {
     this.at = 0;
   }
 
-  /** The next whole frame; undefined until more bytes come. Throws ConnectionError. */
+  /** Returns the next complete frame, or undefined if more input is needed. Throws ConnectionError. */
   next(): Frame | undefined {
     if (this.expects === "preface" && !this.readPreface()) return undefined;
     const bytes = this.bytes;

@@ -52,7 +52,7 @@ export const STREAM_ID_MAX = 0x7fff_ffff;
 /** The client connection preface (§3.4). */
 export const PREFACE = Uint8Array.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", (character) => character.charCodeAt(0));
 
-/** Ends the connection (§5.4.1); `code` is one of ERROR. */
+/** A protocol error that closes the whole connection (§5.4.1). `code` is one of ERROR. */
 export class ConnectionError extends Error {
   override readonly name = "ConnectionError";
   readonly code: number;

@@ -9,13 +9,13 @@ const FRAMES_MAX = 64;
 /** The headers, or trailers, of one stream. */
 export interface Headers {
   readonly stream: number;
-  /** Undefined: they are longer than allowed. */
+  /** Undefined if the header list exceeds the size limit. */
   readonly fields: readonly ReceivedField[] | undefined;
-  /** The client has ended its side of this stream. */
+  /** Whether the peer has ended its side of the stream. */
   readonly endStream: boolean;
 }
 
-/** Reads all header blocks of a connection, in order, because they share a table. */
+/** Reads all header blocks of a connection, in order, because they share an HPACK dynamic table. */
 export class HeaderReader {
   private readonly bytesMax: number;
   private readonly decoder: HeaderDecoder;
@@ -24,24 +24,24 @@ export class HeaderReader {
     | { readonly stream: number; readonly flags: number; readonly parts: Uint8Array[]; bytes: number }
     | undefined;
 
-  /** `bytesMax` limits a block, and the names and values in it. A longer block is a ConnectionError. */
+  /** `bytesMax` limits both the encoded block and the decoded header list. An oversized block is a ConnectionError. */
   constructor({ bytesMax }: { readonly bytesMax: number }) {
     this.bytesMax = bytesMax;
     this.decoder = new HeaderDecoder({ listBytesMax: bytesMax });
   }
 
-  /** The stream whose header block has begun, and is not complete. */
+  /** The stream with an incomplete header block, if any. */
   get unfinished(): number | undefined {
     return this.block?.stream;
   }
 
-  /** Call this for every frame: no other frame may come between those of a block. */
+  /** Throws if the frame interrupts a header block. Call this for every frame. */
   requireOrder({ type, stream }: Frame): void {
     if (this.block !== undefined && (type !== FRAME.continuation || stream !== this.block.stream))
       throw new ConnectionError(ERROR.protocol, "a header block was interrupted");
   }
 
-  /** A HEADERS frame; undefined: the block continues. */
+  /** Handles a HEADERS frame. Returns undefined if CONTINUATION frames follow. */
   begin(frame: Frame): Headers | undefined {
     const { stream, flags } = frame;
     const part = unpadded(frame);
@@ -50,7 +50,7 @@ export class HeaderReader {
     return undefined;
   }
 
-  /** A CONTINUATION frame; undefined: the block continues. */
+  /** Handles a CONTINUATION frame. Returns undefined if the block is still incomplete. */
   continue({ flags, payload }: Frame): Headers | undefined {
     const block = this.block;
     if (block === undefined) throw new ConnectionError(ERROR.protocol, "a continuation of nothing");

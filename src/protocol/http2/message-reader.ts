@@ -1,6 +1,6 @@
 // gRPC's message framing: a compression flag, a length, and that many bytes.
 
-/** Before every message: whether it is compressed, and its length. */
+/** The size of the message prefix: a one-byte compression flag and a four-byte length. */
 export const PREFIX_BYTES = 5;
 /** The first allocation for a message that is still arriving. */
 const FIRST_BYTES = 4096;
@@ -8,18 +8,18 @@ const FIRST_BYTES = 4096;
 /** Why the rest of a stream can't be read. */
 export type MessageFault = { readonly fault: "compressed" } | { readonly fault: "too large"; readonly bytes: number };
 
-/** Joins the messages of one stream. */
+/** Reassembles the gRPC messages of one stream. */
 export class GrpcMessageReader {
   private readonly bytesMax: number;
-  /** Of the current message: how much of its prefix has arrived, and what that says. */
+  /** How many bytes of the current message's prefix have arrived. The next two fields hold the decoded prefix. */
   private prefixBytes = 0;
   private isCompressed = false;
   private length = 0;
-  /** The current message. Memory is allocated for what has arrived, not for the length in its prefix. */
+  /** The current message. The buffer grows as data arrives, instead of trusting the declared length. */
   private message: Uint8Array | undefined;
   private messageBytes = 0;
 
-  /** A message of more than `bytesMax` bytes is a fault. */
+  /** Messages larger than `bytesMax` are rejected. */
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
   }
@@ -29,12 +29,12 @@ export class GrpcMessageReader {
     return this.prefixBytes > 0;
   }
 
-  /** Memory of the current message. */
+  /** The memory allocated for the current message. */
   get heldBytes(): number {
     return this.message?.length ?? 0;
   }
 
-  /** Passes on the messages that end in `bytes`, as copies. After a fault, don't call it again. */
+  /** Calls `received` with a copy of each message that `bytes` completes. Don't call again after it returns a fault. */
   push(bytes: Uint8Array, received: (message: Uint8Array) => void): MessageFault | undefined {
     let at = 0;
     while (at < bytes.length) {

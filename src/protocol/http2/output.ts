@@ -14,7 +14,7 @@ export class Output {
   private begin = 0;
   private _bytes = 0;
 
-  /** Bytes that weren't taken yet. */
+  /** The number of buffered bytes that `take` has not returned yet. */
   get bytes(): number {
     return this._bytes;
   }
@@ -24,7 +24,7 @@ export class Output {
     this.append(payload);
   }
 
-  /** The head of a frame with `length` bytes, which must be appended next. */
+  /** Writes a frame header. The caller must append `length` bytes of payload next. */
   head(type: number, { flags, stream, length }: { flags: number; stream: number; length: number }): void {
     this.reserve(FRAME_HEAD_BYTES);
     const block = this.block;
@@ -54,7 +54,7 @@ export class Output {
     this._bytes += payload.length;
   }
 
-  /** Everything so far, in the order to write it. */
+  /** Removes and returns all buffered output, in order. */
   take(): readonly Uint8Array[] {
     this.closeBlock();
     const taken = this.full;
@@ -63,7 +63,7 @@ export class Output {
     return taken;
   }
 
-  /** What was taken last is written, and its memory is reused. */
+  /** Call this when the result of `take` has been written, so that its memory can be reused. */
   written(): void {
     if (this._bytes > 0) return;
     this.begin = 0;
@@ -79,7 +79,7 @@ export class Output {
     this.end = 0;
   }
 
-  /** The rest of a block is used for later frames. The bytes before it don't change any more. */
+  /** Moves the filled part of the block to the output list. Later frames use the rest of the block. */
   private closeBlock(): void {
     if (this.end > this.begin) this.full.push(this.block.subarray(this.begin, this.end));
     this.begin = this.end;

@@ -1,10 +1,10 @@
 // The receiving half of a connection: decodes the peer's frames, with every check of RFC 9113 that needs only the
-// frames themselves. connection.ts knows the streams, and acts. The sending half is sender.ts.
+// frames themselves. connection.ts applies the frames to streams. The sending half is sender.ts.
 import { FrameReader } from "./frame-reader.ts";
 import { ConnectionError, ERROR, FLAG, FRAME, type Frame, readUint32, type Settings, unpadded } from "./frames.ts";
 import { HeaderReader, type Headers } from "./header-reader.ts";
 
-/** The content of a frame. Bytes are views, valid until more are pushed. */
+/** A decoded frame. Its byte arrays are views that are valid until the next `push`. */
 export type Received =
   | { readonly type: "headers"; readonly headers: Headers }
   | ReceivedData
@@ -21,14 +21,14 @@ export interface ReceivedData {
   readonly type: "data";
   readonly stream: number;
   readonly bytes: Uint8Array;
-  /** What flow control counts: the bytes and their padding. */
+  /** The length that counts for flow control, including padding. */
   readonly length: number;
   readonly endStream: boolean;
 }
 
 export interface ReceivedWindowUpdate {
   readonly type: "window-update";
-  /** 0: the connection's window. */
+  /** The stream ID, or 0 for the connection's window. */
   readonly stream: number;
   readonly increment: number;
 }
@@ -44,19 +44,19 @@ export class Receiver {
     this.headers = new HeaderReader({ bytesMax: headerListBytesMax });
   }
 
-  /** The stream whose headers have begun, and are not complete. */
+  /** The stream with an incomplete header block, if any. */
   get unfinishedHeaders(): number | undefined {
     return this.headers.unfinished;
   }
 
-  /** More bytes; what was returned before becomes invalid. */
+  /** Appends input. This invalidates previously returned frames. */
   push(bytes: Uint8Array): void {
     this.frames.push(bytes);
   }
 
   /**
-   * The next frame; undefined until more bytes arrive. Throws ConnectionError and HeaderBlockError, which end the
-   * connection.
+   * Returns the next frame, or undefined if more input is needed. Throws ConnectionError or HeaderBlockError, after
+   * which the connection must be closed.
    */
   next(): Received | undefined {
     const frame = this.frames.next();

@@ -1,4 +1,4 @@
-// RFC 9113, section by section: what a server answers to frames, good and bad.
+// Tests the server's responses to valid and invalid frames against RFC 9113, section by section.
 import assert from "node:assert/strict";
 import test from "node:test";
 import {
@@ -23,7 +23,7 @@ const get = (stream: number): Buffer => frame("HEADERS", stream, REQUEST, whole)
 /** A request whose body follows. */
 const post = (stream: number): Buffer => frame("HEADERS", stream, REQUEST, END_HEADERS);
 
-/** Checks the answers to frames; each case has a new connection. */
+/** Sends each case's frames on a new connection, and checks the server's response frames. */
 function expect(cases: Readonly<Record<string, readonly [sent: readonly Uint8Array[], answers: readonly string[]]>>) {
   for (const [name, [sent, answers]] of Object.entries(cases))
     assert.deepEqual(new FrameClient().send(...sent), answers, name);

@@ -21,9 +21,9 @@ import type { Stream, StreamPort } from "./stream.ts";
 
 /** The connection is closed when this many bytes of control frames are unread. */
 const CONTROL_BYTES_MAX = 262_144;
-/** Data that `take` returns at once; the rest follows in later turns of the event loop. */
+/** The amount of data that one `take` returns. The rest is sent in later event loop iterations. */
 const TURN_BYTES = 262_144;
-/** What a stream's turn costs besides its data, so that many tiny frames are limited, too. */
+/** A fixed cost charged for each stream's turn, so that TURN_BYTES also limits the number of tiny frames. */
 const STREAM_TURN_BYTES = 256;
 /** The maximum size of a frame that is sent. Larger frames would only delay the other streams. */
 const FRAME_BYTES_MAX = 65_536;
@@ -40,9 +40,9 @@ export interface SenderOptions {
    * don't.
    */
   readonly peer: "client" | "server";
-  /** There is output, after there was none. */
+  /** Called when output becomes available. */
   readonly outputReady: () => void;
-  /** A stream has ended. */
+  /** Called when a stream has ended. */
   readonly ended: (stream: Stream) => void;
   /** Sent before the first frame. */
   readonly preface?: Uint8Array;
@@ -52,7 +52,7 @@ export interface SenderOptions {
 export class Sender implements StreamPort {
   private readonly options: SenderOptions;
   private readonly output = new Output();
-  /** Streams with new data that have had no turn since. */
+  /** Streams with newly queued data that have not been served yet. */
   private fresh: Stream[] = [];
   /** Streams with more data, in the order of their turns. */
   private readonly continuing = new Set<Stream>();
@@ -64,7 +64,7 @@ export class Sender implements StreamPort {
   /** The initial window has grown since the last `take`: blocked streams may continue. */
   private windowsGrew = false;
   private frameBytesMax = DEFAULT_FRAME_BYTES_MAX;
-  /** What the peer knows of our header table. `due`: the next block must say that it is empty. */
+  /** Our HPACK table size as known to the peer. With "due", the next header block must announce a size of 0. */
   private headerTable: "default" | "due" | "empty" = "default";
   private controlBytes = 0;
   /** `outputReady` was called. */
@@ -78,7 +78,7 @@ export class Sender implements StreamPort {
     if (options.preface !== undefined) this.output.append(options.preface);
   }
 
-  /** Bytes of frames that weren't taken yet. */
+  /** The size of the encoded frames that `take` has not returned yet. */
   get outputBytes(): number {
     return this.output.bytes;
   }
@@ -94,7 +94,7 @@ export class Sender implements StreamPort {
     return this.output.take();
   }
 
-  /** The socket holds none of what was taken: its memory may be reused. */
+  /** Call this when the socket no longer references the result of `take`, so that its memory can be reused. */
   written(): void {
     this.output.written();
   }
@@ -167,7 +167,7 @@ export class Sender implements StreamPort {
     this.options.ended(stream);
   }
 
-  /** The headers or trailers of an answer; a long block needs several frames (§6.10). */
+  /** Sends headers or trailers. A large block is split into CONTINUATION frames (§6.10). */
   headers({ id }: Stream, block: Uint8Array, { endStream }: { readonly endStream: boolean }): void {
     const end = endStream ? FLAG.endStream : 0;
     let [type, flags, rest]: [number, number, Uint8Array] = [FRAME.headers, end, block];
@@ -198,7 +198,7 @@ export class Sender implements StreamPort {
     this.frame(FRAME.settings, { flags: 0, stream: 0 }, payload);
   }
 
-  /** The peer's streams after `lastStream` aren't processed. */
+  /** Sends GOAWAY, which tells the peer that its streams above `lastStream` will not be processed. */
   goAway(lastStream: number, code: number, reason: string): void {
     const text = Uint8Array.from(reason, (character) => character.charCodeAt(0));
     const payload = Uint8Array.from([...uint32(lastStream), ...uint32(code), ...text]);
@@ -209,12 +209,12 @@ export class Sender implements StreamPort {
     this.frame(FRAME.ping, { flags: 0, stream: 0 }, new Uint8Array(8));
   }
 
-  /** Answers a SETTINGS or a PING. */
+  /** Acknowledges a SETTINGS or PING frame. */
   acknowledge(type: number, payload: Uint8Array): void {
     this.control(type, { flags: FLAG.ack, stream: 0 }, payload);
   }
 
-  /** A frame that answers the peer. Throws ConnectionError if a peer causes many and reads none. */
+  /** Sends a control frame. Throws ConnectionError if the peer triggers too many without reading them. */
   control(type: number, head: { readonly flags: number; readonly stream: number }, payload: Uint8Array): void {
     this.controlBytes += payload.length + FRAME_HEAD_BYTES;
     if (this.controlBytes > CONTROL_BYTES_MAX)
@@ -227,9 +227,9 @@ export class Sender implements StreamPort {
     this.signal();
   }
 
-  // ---- turns
+  // ---- round-robin scheduling
 
-  /** Returns whether everything was sent that the peer allows. */
+  /** Serves the queued streams. Returns true if everything that flow control allows has been sent. */
   private giveTurns(): boolean {
     if (this.windowsGrew) this.unblock();
     const fresh = this.fresh;
@@ -238,7 +238,7 @@ export class Sender implements StreamPort {
     let at = 0;
     for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.giveTurn(fresh[at] as Stream);
     if (at < fresh.length) this.fresh = [...fresh.slice(at), ...this.fresh];
-    bytesLeft = Math.max(bytesLeft, 1); // a flood of small answers must not stop the large ones
+    bytesLeft = Math.max(bytesLeft, 1); // a flood of small responses must not starve large ones
     // A stream with still more data comes back at the end of the set, and is visited again.
     for (const stream of this.continuing) {
       if (bytesLeft <= 0 || this.window <= 0) break;

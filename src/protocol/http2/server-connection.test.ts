@@ -15,7 +15,7 @@ const RESPONSE = encodeHeaders([
 ]);
 const TRAILERS = encodeHeaders([{ name: "x-status", value: "0" }]);
 
-/** Serves one socket: every stream gets back what it sent, and in its trailers a status. */
+/** Serves one socket, echoing each request body and sending a status in the trailers. */
 function echo(socket: net.Socket): ServerConnection {
   const connection: ServerConnection = new ServerConnection({
     opened: (stream, headers) => echoStream(stream, headers),
@@ -178,7 +178,7 @@ const opened = (id: number) => [0, 0, 3, 1, 4, 0, id >> 16, (id >> 8) & 0xff, id
 const reset = (id: number) => [0, 0, 4, 3, 0, 0, id >> 16, (id >> 8) & 0xff, id & 0xff, 0, 0, 0, 8];
 const ids = (count: number) => Array.from({ length: count }, (_, at) => 2 * at + 1);
 
-/** A client that has firstSettingsReceived itself; its streams are answered by `opened`. */
+/** Returns a server connection that has already received the client's preface and settings. */
 function greeted(options: Partial<ServerOptions> = {}): ServerConnection {
   const connection = new ServerConnection({ opened: () => SILENT, outputReady: () => undefined, ...options });
   connection.receive(Buffer.from(HELLO));
@@ -305,7 +305,7 @@ test("frames that came together are handled in batches", () => {
   assert.ok(Math.max(...chunks) <= 512, String(chunks));
 });
 
-/** The streams of the DATA frames that leave, each with its length; of one turn of the event loop. */
+/** Returns the stream ID and length of each DATA frame in the next batch of output. */
 function dataFrames(connection: ServerConnection): [stream: number, bytes: number][] {
   const bytes = Buffer.concat(connection.takeOutput());
   const frames: [number, number][] = [];

@@ -4,11 +4,11 @@ import { Stream } from "./stream.ts";
 
 /** Receives the events of a stream. */
 export interface StreamListener {
-  /** A view, valid during the call only. */
+  /** Receives part of the request body. `bytes` is valid only during the call. */
   data(bytes: Uint8Array): void;
   /** The client has ended its request. */
   ended(): void;
-  /** The stream has ended: reset by the client, or its connection is lost. Nothing can be sent. */
+  /** Called when the client resets the stream or the connection is lost. Nothing more can be sent. */
   cancelled(): void;
   /** All queued data is sent. */
   drained(): void;
@@ -19,11 +19,11 @@ export class ServerStream extends Stream {
   listener: StreamListener | undefined;
   private trailers: Uint8Array | undefined;
   private _endsWithData = false;
-  /** The bytes of the request that are still due, if it has a content-length. */
+  /** The number of request body bytes still expected, if the request has a content-length. */
   missingBytes: number | undefined;
-  /** The client has its response, and may end the request before everything is sent. */
+  /** Whether the client may send less than its content-length, because it already has the response. */
   mayStopEarly = false;
-  /** The progress of the answer. */
+  /** How much of the response has been sent. */
   answer: "none" | "begun" | "complete" = "none";
 
   /** Whether the stream has ended, or its last frame is queued. */
@@ -64,7 +64,7 @@ export class ServerStream extends Stream {
     this.port.enqueue(this);
   }
 
-  /** For the connection: the data is sent. Ends the stream, or notifies the listener. */
+  /** Called by the connection when all queued data has been sent. Ends the stream or notifies the listener. */
   dataSent(): void {
     if (!this.isClosed) {
       this.listener?.drained();
@@ -77,7 +77,7 @@ export class ServerStream extends Stream {
     this.close();
   }
 
-  /** For the connection: the client has reset the stream, or is gone. */
+  /** Called by the connection when the client resets the stream or disconnects. */
   cancel(): void {
     if (this.isOver) return;
     this.close();

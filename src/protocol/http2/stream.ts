@@ -1,16 +1,16 @@
-// One stream of a connection, for both sides: its queued data, and its windows.
+// The base class of client and server streams, with the send queue and the flow control windows.
 import { ERROR } from "./frames.ts";
 
-/** The connection, as its streams see it. */
+/** The connection operations that a stream uses. */
 export interface StreamPort {
   /** Bytes that all streams have queued. */
   queuedBytes: number;
-  /** The stream has something to send. */
+  /** Schedules a stream that has something to send. */
   enqueue(stream: Stream): void;
   headers(stream: Stream, block: Uint8Array, options: { readonly endStream: boolean }): void;
   reset(stream: Stream, code: number): void;
   windowUpdate(stream: number, increment: number): void;
-  /** The stream has ended on both sides. */
+  /** Removes a closed stream from the connection. */
   forget(stream: Stream): void;
 }
 
@@ -28,7 +28,7 @@ export abstract class Stream {
   private readonly windowBytes: number;
   /** The peer has ended its side. */
   remoteEnded = false;
-  /** For the connection: the stream has data, and is in one of its queues. */
+  /** Whether the stream is in one of the connection's send queues. Maintained by the connection. */
   isQueued = false;
   private queue: Uint8Array[] = [];
   private _queuedBytes = 0;
@@ -47,7 +47,7 @@ export abstract class Stream {
     return this._queuedBytes;
   }
 
-  /** Whether nothing is sent or received any more. */
+  /** Whether the stream is closed in both directions. */
   get isOver(): boolean {
     return this._isOver;
   }
@@ -55,7 +55,7 @@ export abstract class Stream {
   /** Whether no more data may be queued. */
   abstract get isClosed(): boolean;
 
-  /** The bytes must not be changed afterwards. */
+  /** Queues data. The caller must not modify `bytes` afterwards. */
   sendData(bytes: Uint8Array): void {
     if (this.isClosed) return;
     this.queue.push(bytes);
@@ -70,7 +70,7 @@ export abstract class Stream {
     this.close();
   }
 
-  /** For the connection: the next data, at most `bytesMax` bytes. */
+  /** Called by the connection to dequeue at most `bytesMax` bytes. */
   takeData(bytesMax: number): Uint8Array {
     const first = this.queue[0] ?? new Uint8Array(0);
     const taken = first.length <= bytesMax ? first : first.subarray(0, bytesMax);
@@ -80,15 +80,15 @@ export abstract class Stream {
     return taken;
   }
 
-  /** For the connection: whether this side ends with the queued data. */
+  /** Whether the last queued DATA frame must carry END_STREAM. */
   get endsWithData(): boolean {
     return false;
   }
 
-  /** For the connection: all data is sent, and if `endsWithData`, this side has ended. */
+  /** Called by the connection when all queued data has been sent, including END_STREAM if `endsWithData` is set. */
   abstract dataSent(): void;
 
-  /** Lets the peer fill the stream's window, and no more. */
+  /** Applies backpressure by withholding WINDOW_UPDATE frames until `resume` is called. */
   pause(): void {
     this.isPaused = true;
   }
@@ -98,12 +98,12 @@ export abstract class Stream {
     this.refill();
   }
 
-  /** Whether more data of the peer is of use. */
+  /** Whether the stream still wants data from the peer. */
   protected get isReading(): boolean {
     return !this._isOver;
   }
 
-  /** For the connection: refills the peer's window if half of it is used. */
+  /** Sends a WINDOW_UPDATE if more than half of the receive window has been used. */
   refill(): void {
     if (this.receiveWindow >= this.windowBytes / 2 || this.remoteEnded) return;
     if (this.isPaused || !this.isReading) return;
@@ -111,7 +111,7 @@ export abstract class Stream {
     this.receiveWindow = this.windowBytes;
   }
 
-  /** For the connection: the stream has ended. */
+  /** Discards queued data and removes the stream from the connection. */
   close(): void {
     if (this._isOver) return;
     this._isOver = true;

@@ -53,7 +53,7 @@ const FIELDS: Readonly<Record<MessageName, Readonly<Record<number, Field>>>> = {
   },
 };
 
-/** Values of absent fields. They are inherited, because the library takes an own property for a field that is set. */
+/** Defaults for absent fields. They are inherited, because the library treats any own property as a set field. */
 const DEFAULTS = {
   ...Object.fromEntries(
     Object.values(FIELDS)
@@ -76,8 +76,8 @@ export function decodeFileDescriptor(bytes: Buffer): FileDescriptorProto {
 }
 
 /**
- * `text` has a character for each of the `bytes`. Names are ASCII, and slicing them from it is the quickest way in code
- * that runs once.
+ * Decodes one message. `text` is `bytes` decoded as Latin-1. Names are ASCII, and slicing them from `text` is the
+ * fastest way to decode them in code that runs only once.
  */
 function decode(messageName: MessageName, bytes: Uint8Array, text: string): object {
   const message = Object.create(DEFAULTS);

@@ -15,7 +15,7 @@ function decodedByLibrary({ name, dependencies }: DescFile): DescFile {
   return library.fileDesc(base64, dependencies.map(decodedByLibrary));
 }
 
-/** Everything that a descriptor says. Descriptors that it refers to are replaced by their names. */
+/** Converts a descriptor to plain data for comparison. References to other descriptors become names. */
 function described(value: unknown, key = ""): unknown {
   if (typeof value !== "object" || value === null) return typeof value === "function" ? "a function" : value;
   if (["file", "parent", "message", "enum", "oneof", "input", "output"].includes(key)) return String(value);

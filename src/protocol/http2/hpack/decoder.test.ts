@@ -56,7 +56,7 @@ test("blocks that can't be decoded", () => {
   assert.deepEqual(lines(resized), [":method: GET"], "§4.2 two new sizes at the beginning");
 });
 
-/** Writes fields as a client may: in any representation, with a table of its own (§2.3, §4, §6). */
+/** A test encoder that uses every field representation and its own dynamic table (§2.3, §4, §6). */
 class AnyEncoder {
   #table: HeaderField[] = [];
   #bytesMax = 4096;

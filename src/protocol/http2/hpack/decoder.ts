@@ -12,7 +12,7 @@ const TABLE_BYTES_MAX = 4096;
 /** The size of a table entry besides its name and its value (§4.1). */
 const FIELD_OVERHEAD_BYTES = 32;
 
-/** A block can't be decoded. The connection must end, since the tables may now differ. */
+/** Thrown for a malformed block. The connection must be closed, because the dynamic tables may be out of sync. */
 export class HeaderBlockError extends Error {
   override readonly name = "HeaderBlockError";
 }
@@ -27,8 +27,8 @@ export class HeaderDecoder {
   private bytes: Uint8Array = new Uint8Array(0);
   private at = 0;
   /**
-   * The last blocks since the table has changed. A peer that doesn't use the table sends the same ones for call after
-   * call, such as the headers and the trailers of a response.
+   * A cache of the last two decoded blocks, cleared when the dynamic table changes. A peer that doesn't use the table
+   * repeats the same blocks in every call, such as the response headers and trailers.
    */
   private recent: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] }[] = [];
   private isTableChanged = false;
@@ -38,8 +38,8 @@ export class HeaderDecoder {
   }
 
   /**
-   * The fields of a block, in order; undefined if they have more than `listBytesMax` bytes. Such a block is read, too,
-   * since it changes the table. Throws HeaderBlockError.
+   * Returns the fields of a block in order, or undefined if they exceed `listBytesMax`. An oversized block is still
+   * decoded completely, because it may update the dynamic table. Throws HeaderBlockError.
    */
   decode(block: Uint8Array): readonly ReceivedField[] | undefined {
     for (const known of this.recent) if (isSameBytes(known.block, block)) return known.fields;
@@ -64,7 +64,7 @@ export class HeaderDecoder {
     return listBytes <= this.listBytesMax ? fields : undefined;
   }
 
-  /** One representation (§6); undefined when it only changed the size of the table. */
+  /** Decodes one field representation (§6). Returns undefined for a dynamic table size update. */
   private representation(isFirst: boolean): ReceivedField | undefined {
     const first = this.bytes[this.at] ?? 0;
     if (first >= 0x80) return this.field(this.integer(7));
@@ -108,7 +108,7 @@ export class HeaderDecoder {
     }
   }
 
-  /** §5.1: a number of which the first `prefixBits` bits are in the present byte. */
+  /** Decodes an integer whose prefix is the low `prefixBits` bits of the current byte (§5.1). */
   private integer(prefixBits: number): number {
     const mask = (1 << prefixBits) - 1;
     const prefix = this.byte() & mask;
@@ -122,7 +122,7 @@ export class HeaderDecoder {
     throw new HeaderBlockError("a number is too large");
   }
 
-  /** §5.2. */
+  /** Decodes a string literal (§5.2). */
   private text(): string {
     const isHuffman = (this.bytes[this.at] ?? 0) >= 0x80;
     const length = this.integer(7);

@@ -2,7 +2,7 @@
 // connection.
 import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
 
-/** The bytes of a block. Names must be in lower case; characters above 255 are not allowed. */
+/** Encodes a header block. Names must be in lower case; characters above 255 are not allowed. */
 export function encodeHeaders(fields: readonly HeaderField[]): Uint8Array {
   const bytes: number[] = [];
   for (const { name, value } of fields) {

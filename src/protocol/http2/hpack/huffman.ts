@@ -1,6 +1,6 @@
 // The Huffman code of header strings (RFC 7541, Appendix B). It is canonical, so the code lengths define it.
 
-/** Bits of the code of each byte, and at 256 of the end of a text. */
+/** The code length in bits for each byte value. Index 256 is the end-of-string (EOS) symbol. */
 const CODE_BITS: readonly number[] = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28,
   28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5, 6, 6, 6, 6, 6, 6, 6, 7, 8, 15, 6, 12, 10,
@@ -14,16 +14,16 @@ const CODE_BITS: readonly number[] = [
 ];
 
 const END_OF_TEXT = 256;
-/** The rest of a last byte is filled with the beginning of the longest code: ones, at most seven. */
+/** The last byte is padded with a prefix of the EOS code: at most seven 1 bits. */
 const PADDING_BITS_MAX = 7;
 
 /**
- * A binary tree in one array: at 2n and 2n + 1 the children of node n; a leaf is the complement of its byte. Made when
- * it is needed.
+ * The decoding tree, built on first use. The children of node n are at indexes 2n and 2n + 1. A leaf is stored as the
+ * bitwise complement of its symbol.
  */
 let codes: Int16Array | undefined;
 
-/** Decodes `bytes` between `from` and `to`; undefined: they are not valid in this code. */
+/** Decodes `bytes[from..to)`. Returns undefined if the encoding is invalid. */
 export function decodeHuffman(bytes: Uint8Array, { from, to }: { from: number; to: number }): string | undefined {
   codes ??= codeTree();
   let text = "";

@@ -1,4 +1,4 @@
-// The header fields that every connection knows from the start (RFC 7541, Appendix A).
+// The HPACK static table (RFC 7541, Appendix A).
 
 /** One header field; names are in lower case. */
 export interface HeaderField {
@@ -68,7 +68,7 @@ vary
 via
 www-authenticate`;
 
-/** The field of index i is at i - 1. */
+/** HPACK indexes start at 1, so index i is at position i - 1. */
 export const STATIC_TABLE: readonly HeaderField[] = LINES.split("\n").map((line) => {
   const space = line.indexOf(" ");
   return space < 0 ? { name: line, value: "" } : { name: line.slice(0, space), value: line.slice(space + 1) };
