@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { countWhile, partitionPoint } from "./binary-search.ts";
 
-test("every partition point of every length is found, and no index beyond the list is read", () => {
+test("partitionPoint finds every partition point without reading out of bounds", () => {
   for (let length = 0; length < 40; length++) {
     for (let point = 0; point <= length; point++) {
       const found = partitionPoint(length, (index) => {
@@ -14,7 +14,7 @@ test("every partition point of every length is found, and no index beyond the li
   }
 });
 
-test("equal items are counted together", () => {
+test("countWhile counts all duplicates of the boundary value", () => {
   const counts = [0, 1, 2, 3, 7].map((limit) => countWhile([1, 3, 3, 7], (time) => time <= limit));
   assert.deepEqual(counts, [0, 1, 1, 3, 4]);
 });

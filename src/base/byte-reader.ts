@@ -108,14 +108,14 @@ export class ByteReader {
   text(): string {
     const bytes = this.bytes();
     const text = decodeText(bytes);
-    if (!isSameBytes(encodeText(text), bytes)) this.fail("a text is not UTF-8");
+    if (!isSameBytes(encodeText(text), bytes)) this.fail("a string is not UTF-8");
     return text;
   }
 
   /** Reads one byte as an index into `values`. */
   oneOf<Value>(values: readonly [Value, ...Value[]]): Value {
     const value = values[this.uint8()];
-    if (value === undefined) this.fail("a choice is none of those there are");
+    if (value === undefined) this.fail("an enum value is out of range");
     return value ?? values[0];
   }
 
@@ -139,11 +139,11 @@ export class ByteReader {
   private take(length: number): boolean {
     this.at += length;
     if (this.at <= this.input.length) return true;
-    this.fail("it ends too early");
+    this.fail("the data ends too early");
     return false;
   }
 
   private safe(value: number): number {
-    return Number.isSafeInteger(value) && value >= 0 ? value : this.fail("an integer is negative, broken or too large");
+    return Number.isSafeInteger(value) && value >= 0 ? value : this.fail("an integer is negative, fractional or too large");
   }
 }

@@ -12,7 +12,7 @@ function bitByBit(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-test("the checksum is that of RFC 3720, for short and long parts of an array", () => {
+test("crc32c matches RFC 3720 for short and long ranges of an array", () => {
   assert.equal(bitByBit(new Uint8Array(32)), 0x8a9136aa);
   const prng = new Prng("crc32c");
   const bytes = Uint8Array.from({ length: 200 }, () => prng.uint32()).subarray(3);
@@ -22,7 +22,7 @@ test("the checksum is that of RFC 3720, for short and long parts of an array", (
   }
 });
 
-test("the checksum of a whole array is the same at any length", () => {
+test("crc32c matches a bitwise implementation for whole arrays of various lengths", () => {
   const prng = new Prng("crc32c");
   for (const length of [0, 31, 32, 33, 300, 4095, 4096, 4097, 4096 + 31, 4096 + 32, 10_000]) {
     const bytes = Uint8Array.from({ length }, () => prng.uint32());

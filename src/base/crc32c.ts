@@ -16,7 +16,7 @@ const COPIED_BYTES_MIN = 32;
 
 /** Returns the checksum of `bytes[from..to)`. To continue a checksum, pass the previous result as `before`. */
 export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.length } = {}): number {
-  assert(to <= bytes.length, "a checksum covers bytes that exist");
+  assert(to <= bytes.length, "the checksum range must be within the array");
   const words = TABLE; // V8 would load and check a variable of the module at each use
   let crc = ~before;
   let at = from;

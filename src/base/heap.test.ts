@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Heap } from "./heap.ts";
 import { Prng } from "./prng.ts";
 
-test("a heap gives its items in the order of a sorted list", () => {
+test("Heap pops items in sorted order", () => {
   const prng = new Prng(1);
   const heap = new Heap<{ readonly at: number }>((one, other) => one.at < other.at);
   const sorted: number[] = [];

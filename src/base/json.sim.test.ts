@@ -4,7 +4,7 @@ import fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { JSON_DEPTH_MAX, JsonError, parseJsonInput } from "./json.ts";
 
-test("an error names its line and column", () => {
+test("a JSON parse error reports its line and column", () => {
   for (const [text, message] of [
     ['{\n"a": NaN}', "'NaN' at line 2, column 6"],
     ["[1,\n\n  // two\n2]", "'//' at line 3, column 3"],
@@ -16,14 +16,14 @@ test("an error names its line and column", () => {
     assert.throws(() => parseJsonInput(text), { message: `not JSON: unexpected ${message}` });
 });
 
-test("depth is limited, and brackets in strings don't count", () => {
+test("parseJsonInput limits the nesting depth, and ignores brackets in strings", () => {
   const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
   assert.ok(Array.isArray(parseJsonInput(nested(JSON_DEPTH_MAX))));
   assert.throws(() => parseJsonInput(nested(JSON_DEPTH_MAX + 1)), /nested deeper than \d+ at line 1/);
   assert.equal(parseJsonInput(`"\\"${nested(9000)}"`), `"${nested(9000)}`);
 });
 
-test("it accepts exactly what JSON.parse accepts", () => {
+test("parseJsonInput accepts exactly the inputs that JSON.parse accepts", () => {
   const slip = fc.constantFrom("", ...'{}[],:"\\ \n\t\u00a0-+.0eu');
   const property = fc.property(
     fc.json({ stringUnit: "binary" }),

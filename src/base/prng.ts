@@ -50,7 +50,7 @@ export class Prng {
   /** One element of a non-empty list. */
   pick<T>(list: readonly T[]): T {
     const chosen = list[Math.floor(this.float() * list.length)];
-    if (chosen === undefined) throw new RangeError("pick from an empty list");
+    if (chosen === undefined) throw new RangeError("cannot pick from an empty list");
     return chosen;
   }
 

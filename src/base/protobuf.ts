@@ -96,13 +96,13 @@ export class MessageWriter {
 
   /** Returns the encoded message, which must fill the buffer exactly. */
   finish(): Uint8Array {
-    assert(this.at === this.output.length, "a message is as long as its fields");
+    assert(this.at === this.output.length, "the encoded message must fill its buffer exactly");
     return this.output;
   }
 
   /** Returns the bytes written so far, which need not fill the buffer. */
   written(): Uint8Array {
-    assert(this.at <= this.output.length, "a message has room");
+    assert(this.at <= this.output.length, "the encoded message must fit in its buffer");
     return this.output.subarray(0, this.at);
   }
 
@@ -140,7 +140,7 @@ export class MessageReader {
     if (this.at >= this.input.length) return 0;
     const tag = this.number();
     this.wireType = tag & 7;
-    assert(this.wireType === VARINT || this.wireType === BYTES, "records hold varints and byte strings");
+    assert(this.wireType === VARINT || this.wireType === BYTES, "a field must be a varint or length-delimited");
     return tag >>> 3;
   }
 
@@ -183,7 +183,7 @@ export class MessageReader {
 
   private byte(): number {
     const byte = this.input[this.at++];
-    assert(byte !== undefined, "a record ends with a whole field");
+    assert(byte !== undefined, "a record must not end in the middle of a field");
     return byte;
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { Slab, unshared } from "./slab.ts";
 
-test("arrays of a slab begin as zeros, and never overlap", () => {
+test("Slab allocates zero-filled arrays that never overlap", () => {
   const slab = new Slab();
   const arrays = Array.from({ length: 2000 }, (_, at) => {
     const bytes = slab.allocate((at * 37) % 5000);
@@ -14,7 +14,7 @@ test("arrays of a slab begin as zeros, and never overlap", () => {
   }
 });
 
-test("what is unshared holds on to nothing else", () => {
+test("unshared returns a copy that does not retain the slab's block", () => {
   const bytes = new Slab().allocate(3).fill(7);
   assert.deepEqual(unshared(bytes), bytes);
   assert.equal(unshared(bytes).buffer.byteLength, 3);

@@ -5,7 +5,7 @@ import { TransientMap } from "./transient-map.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 
-test(`a transient map holds what a Map holds, in the same order (KEELSON_SEED=${seed})`, () => {
+test(`TransientMap has the same contents and order as a Map (KEELSON_SEED=${seed})`, () => {
   const prng = new Prng(seed);
   const [ours, model] = [new TransientMap<number, object>(), new Map<number, object>()];
   for (let step = 0; step < 2000; step++) {

@@ -101,7 +101,7 @@ const echo: Serve = (stream) => {
   stream.pipe(stream);
 };
 
-test("requests and responses, small and large, come whole through narrow windows, with their trailers", async () => {
+test("small and large bodies and their trailers arrive intact with a small flow control window", async () => {
   await using server = await nodeServer(echo, { initialWindowSize: 1000 });
   await using client = new Client(server.port);
   await client.ready.promise;
@@ -119,7 +119,7 @@ test("requests and responses, small and large, come whole through narrow windows
   }
 });
 
-test("a paused stream holds the server back, and no other stream", async () => {
+test("pausing a stream applies backpressure without blocking other streams", async () => {
   await using server = await nodeServer((stream) => {
     stream.respond({ ":status": 200 });
     stream.end(Buffer.alloc(3_000_000));
@@ -139,7 +139,7 @@ test("a paused stream holds the server back, and no other stream", async () => {
   assert.equal(bytes(), 3_000_000);
 });
 
-test("a request that the server refuses was certainly not looked at; one that it resets may have been", async () => {
+test("the client distinguishes REFUSED_STREAM from other stream resets", async () => {
   const codes: Readonly<Record<string, number>> = {
     "/refused": http2.constants.NGHTTP2_REFUSED_STREAM,
     "/reset": http2.constants.NGHTTP2_INTERNAL_ERROR,
@@ -151,7 +151,7 @@ test("a request that the server refuses was certainly not looked at; one that it
   assert.deepEqual(await exchange(client, "/reset").ended, { type: "reset", code: ERROR.internal });
 });
 
-test("a server that goes away finishes the streams that it names, and refuses the later ones", async () => {
+test("after GOAWAY, streams up to the last stream ID complete and later streams are refused", async () => {
   const streams: http2.ServerHttp2Stream[] = [];
   const { promise: both, resolve } = Promise.withResolvers<void>();
   await using server = await nodeServer((stream) => {
@@ -172,10 +172,10 @@ test("a server that goes away finishes the streams that it names, and refuses th
   assert.ok(client.connection.isClosed);
 });
 
-test("no more streams are opened than the server allows", async () => {
+test("the client respects SETTINGS_MAX_CONCURRENT_STREAMS", async () => {
   await using server = await nodeServer(echo, { maxConcurrentStreams: 2 });
   await using client = new Client(server.port);
-  assert.equal(client.connection.canOpen, false, "nothing is known of the server yet");
+  assert.equal(client.connection.canOpen, false, "the server's settings have not arrived yet");
   await client.ready.promise;
   const [first] = [exchange(client, "/1"), exchange(client, "/2")];
   assert.equal(client.connection.canOpen, false);
@@ -184,7 +184,7 @@ test("no more streams are opened than the server allows", async () => {
   assert.equal(client.connection.canOpen, true);
 });
 
-test("a lost connection ends every stream, and so does giving one up", async () => {
+test("a stream is reported as lost when it is abandoned or its connection closes", async () => {
   await using server = await nodeServer((stream) => stream.respond({ ":status": 200 }));
   await using client = new Client(server.port);
   await client.ready.promise;
@@ -196,7 +196,7 @@ test("a lost connection ends every stream, and so does giving one up", async () 
   assert.deepEqual([await one.ended, client.closed], [{ type: "lost" }, 2]);
 });
 
-test("a server answers pings, which are no responses", async () => {
+test("a PING acknowledgement is not counted as a response frame", async () => {
   await using server = await nodeServer(echo);
   await using client = new Client(server.port);
   await client.ready.promise;
@@ -209,7 +209,7 @@ test("a server answers pings, which are no responses", async () => {
   assert.equal(client.connection.responseFrames, 0);
 });
 
-test("a client may give up any number of calls at once, also while nothing can be written", () => {
+test("the client can reset any number of streams while its output is blocked", () => {
   const settings = Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
   const nothing = (): void => undefined;
   const client = new ClientConnection({ outputReady: nothing, ready: nothing, closed: nothing });
@@ -251,7 +251,7 @@ function connectedPair(): { readonly client: ClientConnection; readonly carry: (
   return { client, carry };
 }
 
-test("our client and our server understand each other, however their bytes are chunked", () => {
+test("ClientConnection and ServerConnection interoperate with any chunk size", () => {
   const bodies: string[] = [];
   const { client, carry } = connectedPair();
   for (const pieceBytes of [1, 7, 100_000]) {
@@ -272,7 +272,7 @@ test("our client and our server understand each other, however their bytes are c
   );
 });
 
-test("a receiver returns the window of a stream, so a message of several windows arrives", () => {
+test("the receiver sends WINDOW_UPDATE, so a message larger than the stream window arrives", () => {
   const { client, carry } = connectedPair();
   const message = new Uint8Array(3 * 1_048_576);
   let receivedBytes = 0;

@@ -84,7 +84,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
     this._responseFrames++;
     const stream = this.streams.get(id);
     if (stream === undefined) {
-      if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, `an answer on stream ${id}, which is idle`);
+      if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, `HEADERS frame on idle stream ${id}`);
       return; // it was in flight when we reset the stream
     }
     if (fields === undefined) return this.failStream(stream, ERROR.enhanceYourCalm);

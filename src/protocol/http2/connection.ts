@@ -174,7 +174,7 @@ export abstract class BaseConnection<S extends Stream> {
     this.refill(length);
     const stream = this.streams.get(id);
     if (stream === undefined) {
-      if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "data on a stream that is idle");
+      if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "DATA frame on an idle stream");
       return this.lateData(id);
     }
     if (stream.remoteEnded) return this.failStream(stream, ERROR.streamClosed);
@@ -198,15 +198,15 @@ export abstract class BaseConnection<S extends Stream> {
     if (stream !== undefined) {
       stream.remoteEnded = true;
       this.streamReset(stream, code);
-    } else if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a reset of a stream that is idle");
+    } else if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "RST_STREAM frame on an idle stream");
   }
 
   private windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
     if (id === 0) {
-      if (increment === 0) throw new ConnectionError(ERROR.protocol, "a window update of nothing");
+      if (increment === 0) throw new ConnectionError(ERROR.protocol, "WINDOW_UPDATE frame with an increment of 0");
       return this.sender.growWindow(increment);
     }
-    if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a window of a stream that is idle");
+    if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "WINDOW_UPDATE frame on an idle stream");
     const stream = this.streams.get(id);
     if (stream === undefined) return;
     if (increment === 0) this.failStream(stream, ERROR.protocol);

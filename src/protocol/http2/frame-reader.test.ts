@@ -31,7 +31,7 @@ const plain = ({ payload, ...head }: Frame) => ({ ...head, payload: [...payload]
 
 const lengths = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 });
 
-test("frames arrive as they were sent, however the bytes are chunked", () => {
+test("FrameReader returns the same frames however the input is chunked", () => {
   fc.assert(
     fc.property(fc.array(anyFrame), lengths, (sent, pieces) => {
       const bytes = sent.map(({ type, flags, stream, payload }) => frame(type, stream, payload, flags));
@@ -42,7 +42,7 @@ test("frames arrive as they were sent, however the bytes are chunked", () => {
   );
 });
 
-test("any bytes are frames, or end the connection", () => {
+test("FrameReader parses arbitrary bytes into frames or throws ConnectionError", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500 }), fc.boolean(), lengths, (bytes, isGreeted, pieces) => {
       try {

@@ -42,9 +42,9 @@ export class FrameReader {
     if (bytes.length - at < FRAME_HEAD_BYTES) return undefined;
     const length = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
     const type = bytes[at + 3] ?? 0;
-    if (length > DEFAULT_FRAME_BYTES_MAX) throw new ConnectionError(ERROR.frameSize, `a frame of ${length} bytes`);
+    if (length > DEFAULT_FRAME_BYTES_MAX) throw new ConnectionError(ERROR.frameSize, `a frame of ${length} bytes is too large`);
     if (this.expects === "settings" && type !== FRAME.settings)
-      throw new ConnectionError(ERROR.protocol, "the first frame is not the settings");
+      throw new ConnectionError(ERROR.protocol, "the first frame must be SETTINGS");
     const from = at + FRAME_HEAD_BYTES;
     if (bytes.length - from < length) return undefined;
     this.expects = "frames";
@@ -61,7 +61,7 @@ export class FrameReader {
     const bytes = this.bytes;
     const length = Math.min(bytes.length, PREFACE.length);
     for (let at = 0; at < length; at++) {
-      if (bytes[at] !== PREFACE[at]) throw new ConnectionError(ERROR.protocol, "this is no HTTP/2 client");
+      if (bytes[at] !== PREFACE[at]) throw new ConnectionError(ERROR.protocol, "invalid HTTP/2 connection preface");
     }
     if (length < PREFACE.length) return false;
     this.at = PREFACE.length;

@@ -5,7 +5,7 @@ import "../../../test/support/seeded-properties.ts";
 import { block, END_HEADERS, END_STREAM, frame, framesOf } from "../../../test/support/http2-frames.ts";
 import { HeaderReader } from "./header-reader.ts";
 
-test("a header block may be divided anywhere, and into empty parts", () => {
+test("HeaderReader reassembles a header block split at any positions, including empty fragments", () => {
   const fields = ["x-a: 1", "x-b: a value that is a little longer", "x-a: 1"];
   const whole = block(...fields);
   const cuts = fc.array(fc.integer({ min: 0, max: whole.length }), { maxLength: 20 });

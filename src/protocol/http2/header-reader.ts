@@ -53,7 +53,7 @@ export class HeaderReader {
   /** Handles a CONTINUATION frame. Returns undefined if the block is still incomplete. */
   continue({ flags, payload }: Frame): Headers | undefined {
     const block = this.block;
-    if (block === undefined) throw new ConnectionError(ERROR.protocol, "a continuation of nothing");
+    if (block === undefined) throw new ConnectionError(ERROR.protocol, "unexpected CONTINUATION frame");
     block.parts.push(payload.slice());
     block.bytes += payload.length;
     if (block.bytes > this.bytesMax || block.parts.length > FRAMES_MAX)

@@ -10,7 +10,7 @@ function framed(message: Uint8Array): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-test("messages come out as they went in, however the bytes are cut", () => {
+test("GrpcMessageReader returns the same messages however the input is chunked", () => {
   const sizes = fc.array(fc.oneof(fc.integer({ min: 0, max: 20 }), fc.integer({ min: 0, max: 40_000 })), {
     maxLength: 5,
   });
@@ -38,7 +38,7 @@ test("messages come out as they went in, however the bytes are cut", () => {
   );
 });
 
-test("a message that is only promised takes no memory", () => {
+test("GrpcMessageReader does not allocate the declared length before the data arrives", () => {
   const promise = Uint8Array.from([0, 0, 30, 132, 128]);
   const before = process.memoryUsage().arrayBuffers;
   const readers = Array.from({ length: 500 }, () => new GrpcMessageReader(2_000_000));

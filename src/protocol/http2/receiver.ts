@@ -94,7 +94,7 @@ export class Receiver {
           increment: readUint32(frame.payload, 0) & 0x7fff_ffff,
         };
       case FRAME.pushPromise:
-        throw new ConnectionError(ERROR.protocol, "pushes are not allowed");
+        throw new ConnectionError(ERROR.protocol, "PUSH_PROMISE frames are not allowed");
       default:
         return NOTHING; // §4.1: frames of unknown types are ignored
     }
@@ -117,10 +117,10 @@ function data(frame: Frame): Received {
 }
 
 function settings({ flags, stream, payload }: Frame): Received {
-  if (stream !== 0) throw new ConnectionError(ERROR.protocol, "settings belong to the connection");
+  if (stream !== 0) throw new ConnectionError(ERROR.protocol, "a SETTINGS frame must use stream 0");
   const isAcknowledgement = (flags & FLAG.ack) !== 0;
   if (payload.length % 6 !== 0 || (isAcknowledgement && payload.length > 0))
-    throw new ConnectionError(ERROR.frameSize, "settings of a wrong length");
+    throw new ConnectionError(ERROR.frameSize, "invalid SETTINGS frame length");
   if (isAcknowledgement) return NOTHING;
   const all: [number, number][] = [];
   for (let at = 0; at < payload.length; at += 6)
@@ -129,20 +129,20 @@ function settings({ flags, stream, payload }: Frame): Received {
 }
 
 function ping(frame: Frame): Received {
-  if (frame.stream !== 0) throw new ConnectionError(ERROR.protocol, "a ping belongs to the connection");
+  if (frame.stream !== 0) throw new ConnectionError(ERROR.protocol, "a PING frame must use stream 0");
   requireLength(frame, 8);
   return (frame.flags & FLAG.ack) === 0 ? { type: "ping", payload: frame.payload } : { type: "ping-acknowledgement" };
 }
 
 function goAway({ stream, payload }: Frame): Received {
-  if (stream !== 0) throw new ConnectionError(ERROR.protocol, "a goodbye belongs to the connection");
-  if (payload.length < 8) throw new ConnectionError(ERROR.frameSize, `a goodbye of ${payload.length} bytes`);
+  if (stream !== 0) throw new ConnectionError(ERROR.protocol, "a GOAWAY frame must use stream 0");
+  if (payload.length < 8) throw new ConnectionError(ERROR.frameSize, `invalid GOAWAY frame length ${payload.length}`);
   return { type: "go-away", lastStream: readUint32(payload, 0) & 0x7fff_ffff, code: readUint32(payload, 4) };
 }
 
 function requireLength({ type, payload }: Frame, length: number): void {
   if (payload.length !== length)
-    throw new ConnectionError(ERROR.frameSize, `a frame of type ${type} with ${payload.length} bytes`);
+    throw new ConnectionError(ERROR.frameSize, `invalid length ${payload.length} for a frame of type ${type}`);
 }
 
 /** RFC 7540, §5.3.1: a stream can't depend on itself. */
@@ -152,5 +152,5 @@ function requireOtherDependency({ flags, stream, payload }: Frame): void {
 }
 
 function requireStream({ type, stream }: Frame): void {
-  if (stream === 0) throw new ConnectionError(ERROR.protocol, `a frame of type ${type} needs a stream`);
+  if (stream === 0) throw new ConnectionError(ERROR.protocol, `a frame of type ${type} must not use stream 0`);
 }

@@ -37,7 +37,7 @@ test("§3.4 a connection begins with the preface and settings", () => {
   assert.equal(greeted(PREFACE, settings()), "SETTINGS ACK");
   assert.equal(greeted(Buffer.from("GET / HTTP/1.1\r\n\r\n")), "GOAWAY PROTOCOL_ERROR");
   assert.equal(greeted(PREFACE, frame("PING", 0, new Uint8Array(8))), "GOAWAY PROTOCOL_ERROR");
-  assert.equal(greeted(PREFACE, settings(), PREFACE), "GOAWAY FRAME_SIZE_ERROR", "a second preface is no frame");
+  assert.equal(greeted(PREFACE, settings(), PREFACE), "GOAWAY FRAME_SIZE_ERROR", "a second preface is not a valid frame");
 });
 
 test("§4.1 unknown types, undefined flags and the reserved bit are ignored", () => {
@@ -48,7 +48,7 @@ test("§4.1 unknown types, undefined flags and the reserved bit are ignored", ()
   });
 });
 
-test("§4.2 frames of 16,384 bytes are accepted, and no longer ones", () => {
+test("§4.2 frames of up to 16,384 bytes are accepted, and larger frames are rejected", () => {
   expect({
     longest: [[post(1), frame("DATA", 1, new Uint8Array(16_384), END_STREAM)], ANSWER],
     "longer data": [[post(1), frame("DATA", 1, new Uint8Array(16_385))], connectionError("FRAME_SIZE_ERROR")],
@@ -79,7 +79,7 @@ test("§4.3, §6.10 a header block is contiguous", () => {
   });
 });
 
-test("§5.1 idle streams accept headers and priorities only", () => {
+test("§5.1 idle streams accept only HEADERS and PRIORITY frames", () => {
   const broken = connectionError("PROTOCOL_ERROR");
   expect({
     priority: [[frame("PRIORITY", 5, [0, 0, 0, 0, 1]), get(1)], ANSWER],
@@ -89,7 +89,7 @@ test("§5.1 idle streams accept headers and priorities only", () => {
   });
 });
 
-test("§5.1 a client sends no more data or headers once it has ended a stream", () => {
+test("§5.1 DATA and HEADERS frames are rejected after the client has ended the stream", () => {
   const openForAnswer = { opened: () => ({ data() {}, ended() {}, cancelled() {}, drained() {} }) };
   const halfClosed = (late: Uint8Array): readonly string[] => new FrameClient(openForAnswer).send(get(1), late);
   assert.deepEqual(halfClosed(frame("DATA", 1, [1])), ["RST_STREAM 1 STREAM_CLOSED"]);
@@ -116,7 +116,7 @@ test("§5.1 a client sends no more data or headers once it has ended a stream", 
   }
 });
 
-test("§5.1 frames that were on their way when the server ended a stream are ignored", () => {
+test("§5.1 frames that were in flight when the server ended a stream are ignored", () => {
   const answersEarly = new FrameClient({
     opened: (stream) => {
       stream.sendTrailers(block(":status: 404"));
@@ -131,13 +131,13 @@ test("§5.1 frames that were on their way when the server ended a stream are ign
   assert.deepEqual(refuses.send(...late), []);
 });
 
-test("§5.1.1 new streams have odd ids that grow", () => {
+test("§5.1.1 client stream IDs must be odd and increasing", () => {
   const broken = connectionError("PROTOCOL_ERROR");
   expect({ even: [[get(2)], broken], "stream 0": [[get(0)], broken] });
   assert.deepEqual(new FrameClient().send(get(5), get(3)).at(-1), "GOAWAY PROTOCOL_ERROR");
 });
 
-test("§5.1.2 a stream beyond the limit is refused, and may be tried again later", () => {
+test("§5.1.2 a stream above the concurrency limit is refused, and can be retried later", () => {
   const client = new FrameClient({ streamsMax: 2 });
   assert.deepEqual(client.send(post(1), post(3), post(5)), ["RST_STREAM 5 REFUSED_STREAM"]);
   client.send(frame("DATA", 1, [], END_STREAM));
@@ -157,11 +157,11 @@ test("§6.1, §6.2 padding and priorities are skipped", () => {
   });
 });
 
-test("§6.3 priorities are checked, though they have no effect", () => {
+test("§6.3 PRIORITY frames are validated, although they have no effect", () => {
   expect({
     "on stream 0": [[frame("PRIORITY", 0, [0, 0, 0, 1, 1])], connectionError("PROTOCOL_ERROR")],
-    "of another length": [[frame("PRIORITY", 1, [0, 0, 0, 3])], connectionError("FRAME_SIZE_ERROR")],
-    "on itself": [[frame("PRIORITY", 3, [0x80, 0, 0, 3, 1])], connectionError("PROTOCOL_ERROR")],
+    "wrong length": [[frame("PRIORITY", 1, [0, 0, 0, 3])], connectionError("FRAME_SIZE_ERROR")],
+    "self-dependency": [[frame("PRIORITY", 3, [0x80, 0, 0, 3, 1])], connectionError("PROTOCOL_ERROR")],
     "headers that depend on themselves": [
       [frame("HEADERS", 1, [0, 0, 0, 1, 255, ...REQUEST], whole | PRIORITY)],
       connectionError("PROTOCOL_ERROR"),
@@ -169,10 +169,10 @@ test("§6.3 priorities are checked, though they have no effect", () => {
   });
 });
 
-test("§6.4 RST_STREAM", () => {
+test("§6.4 RST_STREAM frames are validated", () => {
   expect({
     "on stream 0": [[frame("RST_STREAM", 0, uint32(8))], connectionError("PROTOCOL_ERROR")],
-    "of another length": [[post(1), frame("RST_STREAM", 1, [0, 0, 8])], connectionError("FRAME_SIZE_ERROR")],
+    "wrong length": [[post(1), frame("RST_STREAM", 1, [0, 0, 8])], connectionError("FRAME_SIZE_ERROR")],
     "with an unknown code": [
       [post(1), frame("RST_STREAM", 1, uint32(0xff)), get(3)],
       ["HEADERS 3", "DATA 3 END_STREAM"],
@@ -180,7 +180,7 @@ test("§6.4 RST_STREAM", () => {
   });
 });
 
-test("§6.5 SETTINGS", () => {
+test("§6.5 SETTINGS frames are validated and acknowledged", () => {
   const outOfRange = (id: number, value: number, code: string) =>
     [[settings([id, value])], connectionError(code)] as const;
   expect({
@@ -191,7 +191,7 @@ test("§6.5 SETTINGS", () => {
       connectionError("FRAME_SIZE_ERROR"),
     ],
     "on a stream": [[frame("SETTINGS", 1)], connectionError("PROTOCOL_ERROR")],
-    "of another length": [[frame("SETTINGS", 0, [0, 1, 0])], connectionError("FRAME_SIZE_ERROR")],
+    "wrong length": [[frame("SETTINGS", 0, [0, 1, 0])], connectionError("FRAME_SIZE_ERROR")],
     "ENABLE_PUSH 2": outOfRange(2, 2, "PROTOCOL_ERROR"),
     "INITIAL_WINDOW_SIZE 2^31": outOfRange(4, 2 ** 31, "FLOW_CONTROL_ERROR"),
     "MAX_FRAME_SIZE 16,383": outOfRange(5, 16_383, "PROTOCOL_ERROR"),
@@ -199,7 +199,7 @@ test("§6.5 SETTINGS", () => {
   });
 });
 
-test("§6.5.2 a client that shrinks the header table is notified that ours is empty, once", () => {
+test("§6.5.2 reducing SETTINGS_HEADER_TABLE_SIZE causes a single table size update to 0", () => {
   const client = new FrameClient();
   const blockIn = (bytes: Buffer): number[] => [...bytes.subarray(9, 9 + bytes.readUIntBE(0, 3))];
   const plain = [...block(":status: 200")];
@@ -212,7 +212,7 @@ test("§6.5.2 a client that shrinks the header table is notified that ours is em
   assert.deepEqual(blockIn(client.sendRaw(get(7))), plain, "it is still empty");
 });
 
-test("§6.6 to §6.8 PUSH_PROMISE, PING and GOAWAY", () => {
+test("§6.6 to §6.8 PUSH_PROMISE is rejected, and PING and GOAWAY frames are validated", () => {
   const ping = new Uint8Array(8);
   expect({
     push: [
@@ -220,23 +220,23 @@ test("§6.6 to §6.8 PUSH_PROMISE, PING and GOAWAY", () => {
       connectionError("PROTOCOL_ERROR"),
     ],
     ping: [[frame("PING", 0, ping)], ["PING ACK"]],
-    "answered ping": [[frame("PING", 0, ping, ACK)], []],
+    "ping acknowledgement": [[frame("PING", 0, ping, ACK)], []],
     "ping on a stream": [[frame("PING", 1, ping)], connectionError("PROTOCOL_ERROR")],
-    "ping of another length": [[frame("PING", 0, [1, 2, 3])], connectionError("FRAME_SIZE_ERROR")],
-    "goodbye with an unknown code": [[post(1), frame("GOAWAY", 0, [...uint32(0), ...uint32(0xff)])], []],
-    "goodbye on a stream": [[frame("GOAWAY", 1, new Uint8Array(8))], connectionError("PROTOCOL_ERROR")],
+    "ping with a wrong length": [[frame("PING", 0, [1, 2, 3])], connectionError("FRAME_SIZE_ERROR")],
+    "GOAWAY with an unknown code": [[post(1), frame("GOAWAY", 0, [...uint32(0), ...uint32(0xff)])], []],
+    "GOAWAY on a stream": [[frame("GOAWAY", 1, new Uint8Array(8))], connectionError("PROTOCOL_ERROR")],
   });
 });
 
-test("§6.9 windows", () => {
+test("§6.9 WINDOW_UPDATE frames are validated, and flow control windows are respected", () => {
   const widest = uint32(2 ** 31 - 1);
   const flowControl = connectionError("FLOW_CONTROL_ERROR");
   expect({
-    "by 0": [[frame("WINDOW_UPDATE", 0, uint32(0))], connectionError("PROTOCOL_ERROR")],
-    "by 0 on a stream": [[post(1), frame("WINDOW_UPDATE", 1, uint32(0))], ["RST_STREAM 1 PROTOCOL_ERROR"]],
-    "of another length": [[frame("WINDOW_UPDATE", 0, [0, 0, 1])], connectionError("FRAME_SIZE_ERROR")],
-    "too wide": [[frame("WINDOW_UPDATE", 0, widest), frame("WINDOW_UPDATE", 0, widest)], flowControl],
-    "too wide on a stream": [[post(1), frame("WINDOW_UPDATE", 1, widest)], ["RST_STREAM 1 FLOW_CONTROL_ERROR"]],
+    "increment 0": [[frame("WINDOW_UPDATE", 0, uint32(0))], connectionError("PROTOCOL_ERROR")],
+    "increment 0 on a stream": [[post(1), frame("WINDOW_UPDATE", 1, uint32(0))], ["RST_STREAM 1 PROTOCOL_ERROR"]],
+    "wrong length": [[frame("WINDOW_UPDATE", 0, [0, 0, 1])], connectionError("FRAME_SIZE_ERROR")],
+    "window overflow": [[frame("WINDOW_UPDATE", 0, widest), frame("WINDOW_UPDATE", 0, widest)], flowControl],
+    "overflow on a stream": [[post(1), frame("WINDOW_UPDATE", 1, widest)], ["RST_STREAM 1 FLOW_CONTROL_ERROR"]],
   });
   const client = new FrameClient();
   assert.deepEqual(client.send(settings([4, 1]), get(1)), ["SETTINGS ACK", "HEADERS 1", "DATA 1"]);
@@ -276,8 +276,8 @@ test("§8.2, §8.3 a malformed request resets its stream, and no other", () => {
     upgrade: [...GET, "upgrade: websocket"],
     "te: gzip": [...GET, "te: trailers, gzip"],
     "an unknown pseudo-header field": [...GET, ":other: 1"],
-    "one of responses": [...GET, ":status: 200"],
-    "one after the regular fields": [method, scheme, "x: 1", path],
+    "a response pseudo-header": [...GET, ":status: 200"],
+    "a pseudo-header after the regular fields": [method, scheme, "x: 1", path],
     "no method": [scheme, path],
     "no scheme": [method, path],
     "no path": [method, scheme],
@@ -286,7 +286,7 @@ test("§8.2, §8.3 a malformed request resets its stream, and no other", () => {
     "two schemes": [...GET, scheme],
     "two paths": [...GET, ":path: /other"],
     "two authorities": [...GET, ":authority: a", ":authority: b"],
-    "no number as length": [...GET, "content-length: -1"],
+    "an invalid length": [...GET, "content-length: -1"],
     "two lengths": [...GET, "content-length: 0", "content-length: 1"],
   };
   for (const [name, fields] of Object.entries(malformed)) {
@@ -307,7 +307,7 @@ test("§8.2, §8.3 a malformed request resets its stream, and no other", () => {
   assert.deepEqual(new FrameClient().send(frame("HEADERS", 1, block(...allowed), whole)), ANSWER);
 });
 
-test("§8.1.1 a body has the length that its headers promise", () => {
+test("§8.1.1 the body length must match content-length", () => {
   const request = frame("HEADERS", 1, block(...GET, "content-length: 3"), END_HEADERS);
   const malformed = ["RST_STREAM 1 PROTOCOL_ERROR"];
   expect({
@@ -318,7 +318,7 @@ test("§8.1.1 a body has the length that its headers promise", () => {
   });
 });
 
-test("§10.5.1 a request with too many headers is answered with status 431, and the header table stays in step", () => {
+test("§10.5.1 an oversized header list gets status 431, and the dynamic table stays in sync", () => {
   const client = new FrameClient({ headerListBytesMax: 1000 });
   // 32 bytes are counted for each field. "x: y" is added to the table, and comes back as field 62.
   const many = Uint8Array.from([...REQUEST, 0x40, 1, 0x78, 1, 0x79, ...Array.from({ length: 50 }, () => 0xbe)]);

@@ -86,7 +86,7 @@ export class Sender implements StreamPort {
   /** The next frames, with about TURN_BYTES of data at most. Calls `outputReady` again if more can follow. */
   take(): readonly Uint8Array[] {
     this.controlBytes = 0;
-    this.signalled = true; // what is queued meanwhile needs no signal of its own
+    this.signalled = true; // suppresses `outputReady` for frames queued during this call
     this.wasEnqueued = false;
     const isDone = this.giveTurns();
     this.signalled = false;
@@ -106,7 +106,7 @@ export class Sender implements StreamPort {
    * their number.
    */
   setInitialWindow(bytes: number): void {
-    if (bytes > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, `an initial window of ${bytes}`);
+    if (bytes > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, `invalid initial window size ${bytes}`);
     if (bytes > this.initialWindow && this.blocked.size > 0) {
       this.windowsGrew = true;
       this.signal();
@@ -116,7 +116,7 @@ export class Sender implements StreamPort {
 
   setFrameBytesMax(bytes: number): void {
     if (bytes < DEFAULT_FRAME_BYTES_MAX || bytes > FRAME_BYTES_LIMIT)
-      throw new ConnectionError(ERROR.protocol, `a frame size of ${bytes}`);
+      throw new ConnectionError(ERROR.protocol, `invalid maximum frame size ${bytes}`);
     this.frameBytesMax = Math.min(bytes, FRAME_BYTES_MAX);
   }
 
@@ -130,7 +130,7 @@ export class Sender implements StreamPort {
 
   growWindow(bytes: number): void {
     this.window += bytes;
-    if (this.window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "the window is too wide");
+    if (this.window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "flow control window overflow");
     if (this.continuing.size > 0) this.signal();
   }
 

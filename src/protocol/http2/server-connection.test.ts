@@ -102,7 +102,7 @@ async function connect(port: number, settings: http2.Settings = {}): Promise<htt
   return session;
 }
 
-test("many requests at once, small and large, come back whole", async () => {
+test("the server echoes many concurrent small and large requests intact", async () => {
   await using server = await listen();
   const session = await connect(server.port);
   const bodies = Array.from({ length: 200 }, (_, at) => Buffer.alloc(at % 10 === 0 ? 300_000 : at * 7, at));
@@ -115,7 +115,7 @@ test("many requests at once, small and large, come back whole", async () => {
   session.destroy();
 });
 
-test("a client with a narrow window gets everything, chunk by chunk", async () => {
+test("a client with a small flow control window receives the whole response", async () => {
   await using server = await listen();
   const session = await connect(server.port, { initialWindowSize: 100 });
   const body = Buffer.alloc(50_000, 7);
@@ -123,14 +123,14 @@ test("a client with a narrow window gets everything, chunk by chunk", async () =
   session.destroy();
 });
 
-test("a client without a header table understands the answers", async () => {
+test("a client with a header table size of 0 can decode the responses", async () => {
   await using server = await listen();
   const session = await connect(server.port, { headerTableSize: 0 });
   for (const body of ["one", "two"]) assert.equal(String((await ask(session, {}, Buffer.from(body))).body), body);
   session.destroy();
 });
 
-test("header texts of every printable character survive, coded or not, repeated or new", async () => {
+test("header values with every printable character round-trip, with and without HPACK compression", async () => {
   await using server = await listen();
   const session = await connect(server.port);
   const printable = Array.from({ length: 94 }, (_, at) => String.fromCharCode(33 + at)).join("");
@@ -142,7 +142,7 @@ test("header texts of every printable character survive, coded or not, repeated 
   session.destroy();
 });
 
-test("headers that do not fit into one frame are put together", async () => {
+test("the server reassembles headers that span several frames", async () => {
   await using server = await listen();
   const session = await connect(server.port);
   const long = "long".repeat(7500);
@@ -151,7 +151,7 @@ test("headers that do not fit into one frame are put together", async () => {
   session.destroy();
 });
 
-test("a server that goes away answers what is under way and ends the connection", async () => {
+test("after GOAWAY, the server completes in-flight requests and closes the connection", async () => {
   await using server = await listen();
   const session = await connect(server.port);
   const request = session.request({ ":method": "POST", ":path": "/echo" });
@@ -194,7 +194,7 @@ const SILENT: StreamListener = {
   drained: () => undefined,
 };
 
-test("a client that opens streams only to reset them is disconnected, however its frames are packed", () => {
+test("a rapid reset flood closes the connection, however the frames are batched", () => {
   const madeToReset = (id: number) => [...frame("WINDOW_UPDATE", id, uint32(0))];
   for (const ends of [reset, madeToReset])
     for (const framesAtOnce of [1, 500]) {
@@ -208,7 +208,7 @@ test("a client that opens streams only to reset them is disconnected, however it
     }
 });
 
-test("a client may cancel every call that it has open, and any number of streams that were answered", () => {
+test("the reset limit allows cancelling all open streams, and any number that received a response", () => {
   const unanswered = greeted();
   for (const id of ids(10_000)) unanswered.receive(Uint8Array.from(opened(id)));
   for (const id of ids(10_000)) unanswered.receive(Uint8Array.from(reset(id)));
@@ -226,7 +226,7 @@ test("a client may cancel every call that it has open, and any number of streams
   assert.ok(!watches.isClosed, "watches that are opened and closed, forever");
 });
 
-test("a client that lets answers to its pings, settings or mistakes pile up is disconnected", () => {
+test("a client that triggers control frames without reading them is disconnected", () => {
   const floods = {
     pings: frame("PING", 0, new Uint8Array(8)),
     settings: settings(),
@@ -242,7 +242,7 @@ test("a client that lets answers to its pings, settings or mistakes pile up is d
   }
 });
 
-test("a header block has limits: bytes, and frames, which may be empty", () => {
+test("a header block is limited in size and in its number of CONTINUATION frames", () => {
   const begun = frame("HEADERS", 1, REQUEST.slice(0, 1));
   const floods = { long: frame("CONTINUATION", 1, new Uint8Array(16_384)), empty: frame("CONTINUATION", 1) };
   for (const [name, flood] of Object.entries(floods)) {
@@ -252,7 +252,7 @@ test("a header block has limits: bytes, and frames, which may be empty", () => {
   }
 });
 
-test("settings cost the same with any number of open streams: none of them is touched", () => {
+test("applying SETTINGS does not iterate over the open streams", () => {
   let touched = 0;
   const connection = greeted({
     opened: (stream) => {
@@ -276,7 +276,7 @@ test("settings cost the same with any number of open streams: none of them is to
   assert.equal(touched, 0);
 });
 
-test("a client has the streams open that it was promised, and no more", () => {
+test("the server refuses streams above its advertised concurrency limit", () => {
   const refusedStream = 7;
   const connection = greeted({ streamsMax: 3 });
   connection.receive(Uint8Array.from(ids(4).flatMap(opened)));
@@ -284,7 +284,7 @@ test("a client has the streams open that it was promised, and no more", () => {
   assert.deepEqual([...(frame ?? [])], [0, 0, 4, 3, 0, 0, 0, 0, 7, 0, 0, 0, refusedStream]);
 });
 
-test("frames that came together are handled in batches", () => {
+test("the server handles at most 512 frames per receive call", () => {
   let handled = 0;
   const connection = greeted({
     opened: () => {
@@ -347,7 +347,7 @@ test("large responses are sent round-robin in chunks, and a small one overtakes 
   assert.ok(Math.max(...bytes) < 300_000, String(bytes));
 });
 
-test("a stream that the client does not read holds up no other, and goes on when its window grows", () => {
+test("a stream blocked by flow control does not block others, and resumes when its window grows", () => {
   const streams: ServerStream[] = [];
   const connection = greeted({
     opened: (stream) => {
@@ -375,7 +375,7 @@ test("a stream that the client does not read holds up no other, and goes on when
     "a larger initial window for all",
   );
   connection.receive(Uint8Array.from([...window(0), ...window(15)]));
-  assert.deepEqual(sent(), [], "a smaller one leaves less than nothing");
+  assert.deepEqual(sent(), [], "a smaller initial window makes the stream windows negative");
   connection.receive(Uint8Array.from(window(21)));
   assert.deepEqual(sent(), [
     [1, 1],
@@ -403,7 +403,7 @@ test("§6.8 a shutdown serves the streams that were opened before the client lea
   assert.deepEqual(served, [1]);
 });
 
-test("random damage to what a client sends never throws", () => {
+test("the server never throws on randomly corrupted input", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";
   console.log(`KEELSON_SEED=${seed}`);
   const prng = new Prng(seed);

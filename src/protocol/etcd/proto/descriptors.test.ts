@@ -26,13 +26,13 @@ function described(value: unknown, key = ""): unknown {
 
 const exported = Object.entries(generated);
 
-test("every schema is decoded as the library decodes it", () => {
+test("every schema decodes to the same descriptors as with @bufbuild/protobuf", () => {
   const files = exported.flatMap(([, value]) => ("kind" in value && value.kind === "file" ? [value] : []));
   assert.equal(files.length, globSync("**/*_pb.ts", { cwd: import.meta.dirname }).length);
   for (const file of files) assert.deepEqual(described(file), described(decodedByLibrary(file)), file.name);
 });
 
-test("each exported descriptor is the one that its name says", () => {
+test("each descriptor's export name matches its type name", () => {
   for (const [name, value] of exported) {
     if (!("typeName" in value)) continue;
     const local = value.typeName.slice(value.file.proto.package.length + 1).replaceAll(".", "_");
@@ -40,7 +40,7 @@ test("each exported descriptor is the one that its name says", () => {
   }
 });
 
-test("a schema is decoded on first use, and one with an unknown feature is refused", () => {
+test("a schema is decoded on first use, and one with an unknown feature is rejected", () => {
   const withOptions = Buffer.from([0x42, 0]).toString("base64");
   const message = messageDesc(fileDesc(withOptions), 0);
   assert.throws(() => message.typeName, AssertionError);

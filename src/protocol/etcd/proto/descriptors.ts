@@ -52,7 +52,7 @@ function lazy<Descriptor>(build: () => object | undefined): Descriptor {
   const descriptor = {};
   const fill = (): object => {
     const built = build();
-    assert(built !== undefined, "generated code names only what its schema has");
+    assert(built !== undefined, "a descriptor used by generated code must exist in its schema");
     Object.setPrototypeOf(descriptor, Object.prototype);
     return Object.defineProperties(descriptor, Object.getOwnPropertyDescriptors(built));
   };

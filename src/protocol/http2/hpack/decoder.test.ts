@@ -9,7 +9,7 @@ import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
 const lines = (fields: readonly HeaderField[] | undefined) => fields?.map(({ name, value }) => `${name}: ${value}`);
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(" ", ""), "hex");
 
-test("RFC 7541, C.4: requests in the Huffman code, which share a table", () => {
+test("RFC 7541, C.4: decodes Huffman-coded requests that share a dynamic table", () => {
   const decoder = new HeaderDecoder({ listBytesMax: 1000 });
   const host = ":authority: www.example.com";
   assert.deepEqual(lines(decoder.decode(hex("8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff"))), [
@@ -34,26 +34,26 @@ test("RFC 7541, C.4: requests in the Huffman code, which share a table", () => {
   ]);
 });
 
-test("blocks that can't be decoded", () => {
+test("the HPACK decoder rejects malformed header blocks", () => {
   const broken: Readonly<Record<string, string>> = {
     "§2.3.3 index 0": "80",
     "§2.3.3 an index beyond the tables": "be",
     "§2.3.3 a name beyond the tables": "7f 00 01 61",
-    "§4.2 a new size after a field": "82 20",
-    "§4.2 a larger size than was allowed": "3f e2 1f",
+    "§4.2 a table size update after a field": "82 20",
+    "§4.2 a table size above the limit": "3f e2 1f",
     "§5.1 a number that is too large": "ff ff ff ff ff ff 01",
-    "§5.1 a number that doesn't end": "ff ff",
-    "§5.2 a text that doesn't end": "40 05 61",
+    "§5.1 a truncated integer": "ff ff",
+    "§5.2 a truncated string": "40 05 61",
     "§5.2 padding of more than 7 bits": "40 01 61 82 1f ff",
     "§5.2 padding of zeros": "40 01 61 81 18",
-    "§5.2 the end of the text within it": "40 01 61 84 ff ff ff ff",
+    "§5.2 an EOS symbol within a string": "40 01 61 84 ff ff ff ff",
   };
   for (const [why, block] of Object.entries(broken)) {
     const decoder = new HeaderDecoder({ listBytesMax: 1000 });
     assert.throws(() => decoder.decode(hex(block)), HeaderBlockError, why);
   }
   const resized = new HeaderDecoder({ listBytesMax: 1000 }).decode(hex("20 3f e1 1f 82"));
-  assert.deepEqual(lines(resized), [":method: GET"], "§4.2 two new sizes at the beginning");
+  assert.deepEqual(lines(resized), [":method: GET"], "§4.2 two table size updates at the beginning");
 });
 
 /** A test encoder that uses every field representation and its own dynamic table (§2.3, §4, §6). */
@@ -111,7 +111,7 @@ const blocks = fc.array(
   }),
 );
 
-test("any fields survive, in any representation, while the table changes and shrinks", () => {
+test("HPACK fields round-trip in every representation while the dynamic table is resized", () => {
   fc.assert(
     fc.property(blocks, (sent) => {
       const [encoder, decoder] = [new AnyEncoder(), new HeaderDecoder({ listBytesMax: 100_000 })];
@@ -124,17 +124,17 @@ test("any fields survive, in any representation, while the table changes and shr
   );
 });
 
-test("what our encoder writes leaves the table as it is", () => {
+test("encodeHeaders never adds entries to the dynamic table", () => {
   const decoder = new HeaderDecoder({ listBytesMax: 100_000 });
   fc.assert(
     fc.property(fc.array(anyField), (fields) => {
       assert.deepEqual(lines(decoder.decode(encodeHeaders(fields))), lines(fields));
     }),
   );
-  assert.throws(() => decoder.decode(hex("be")), HeaderBlockError, "the first field of the table");
+  assert.throws(() => decoder.decode(hex("be")), HeaderBlockError, "the dynamic table is empty");
 });
 
-test("any bytes are fields, or an error that ends the connection", () => {
+test("the HPACK decoder decodes arbitrary bytes or throws HeaderBlockError", () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 100 })), (received) => {
       const decoder = new HeaderDecoder({ listBytesMax: 1000 });
@@ -147,7 +147,7 @@ test("any bytes are fields, or an error that ends the connection", () => {
   );
 });
 
-test("the same block means what the table says now, and a caller may reuse its bytes", () => {
+test("the HPACK block cache is invalidated by table changes, and does not alias the caller's buffer", () => {
   const decoder = new HeaderDecoder({ listBytesMax: 1000 });
   const remember = (value: string) => hex(`4001 78 01 ${Buffer.from(value).toString("hex")}`);
   const newest = hex("be");

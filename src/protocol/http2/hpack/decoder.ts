@@ -70,7 +70,7 @@ export class HeaderDecoder {
     if (first >= 0x80) return this.field(this.integer(7));
     if (first >= 0x40) return this.remember(this.literal(6));
     if (first < 0x20) return this.literal(4);
-    if (!isFirst) throw new HeaderBlockError("the size of the table changes within a block");
+    if (!isFirst) throw new HeaderBlockError("a dynamic table size update must precede all header fields");
     this.resize(this.integer(5));
     return undefined;
   }
@@ -83,7 +83,7 @@ export class HeaderDecoder {
 
   private field(index: number): ReceivedField {
     const field = STATIC_FIELDS[index - 1] ?? this.dynamic[index - STATIC_FIELDS.length - 1];
-    if (field === undefined) throw new HeaderBlockError(`there is no header field ${index}`);
+    if (field === undefined) throw new HeaderBlockError(`invalid header table index ${index}`);
     return field;
   }
 
@@ -95,7 +95,7 @@ export class HeaderDecoder {
   }
 
   private resize(bytesMax: number): void {
-    if (bytesMax > TABLE_BYTES_MAX) throw new HeaderBlockError(`a table of ${bytesMax} bytes was not allowed`);
+    if (bytesMax > TABLE_BYTES_MAX) throw new HeaderBlockError(`dynamic table size ${bytesMax} exceeds the limit`);
     this.tableBytesMax = bytesMax;
     this.evict();
   }
@@ -119,7 +119,7 @@ export class HeaderDecoder {
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    throw new HeaderBlockError("a number is too large");
+    throw new HeaderBlockError("an HPACK integer is too large");
   }
 
   /** Decodes a string literal (§5.2). */
@@ -128,16 +128,16 @@ export class HeaderDecoder {
     const length = this.integer(7);
     const from = this.at;
     const to = from + length;
-    if (to > this.bytes.length) throw new HeaderBlockError("a text reaches beyond its block");
+    if (to > this.bytes.length) throw new HeaderBlockError("a string literal extends beyond the header block");
     this.at = to;
     const text = isHuffman ? decodeHuffman(this.bytes, { from, to }) : latin1(this.bytes, { from, to });
-    if (text === undefined) throw new HeaderBlockError("a text is not in the Huffman code");
+    if (text === undefined) throw new HeaderBlockError("a string literal has invalid Huffman encoding");
     return text;
   }
 
   private byte(): number {
     const byte = this.bytes[this.at];
-    if (byte === undefined) throw new HeaderBlockError("the block ends within a field");
+    if (byte === undefined) throw new HeaderBlockError("the header block is truncated");
     this.at++;
     return byte;
   }
