@@ -1,4 +1,4 @@
-// Chromium for the tests of the pages, which are skipped without it.
+// Chromium helpers for the browser tests, which are skipped if Chromium is not installed.
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
@@ -11,18 +11,18 @@ import { ROOT } from "../support/repository.ts";
 import { findProgram } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-/** Where tests leave pictures of what they saw; not part of the repository. */
+/** The directory for screenshots. It is not under version control. */
 const PICTURES = path.join(ROOT, "test-output", "web");
 
 const WAIT_MS_MAX = 120_000;
 
-/** Debian's Chromium, or the one that KEELSON_CHROMIUM names; undefined where there is none. */
+/** The path from KEELSON_CHROMIUM, or else the installed Chromium, if any. */
 const chromiumPath = process.env["KEELSON_CHROMIUM"] ?? findProgram("chromium");
 
 /** For `test(name, { skip }, ...)`. */
 export const skip = chromiumPath === undefined ? "needs Chromium: install it, or name it in KEELSON_CHROMIUM" : false;
 
-/** Starts Chromium without a window, and without any request of its own. Close it at the end. */
+/** Launches headless Chromium with background networking disabled. The caller must close it. */
 export function openBrowser(): Promise<Browser> {
   if (chromiumPath === undefined) throw new Error("there is no Chromium");
   const args = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic"];
@@ -62,15 +62,15 @@ export function errorsOf(page: Page): string[] {
   return errors;
 }
 
-/** Keeps a picture of a page in test-output/web/NAME.png. */
+/** Saves a screenshot as test-output/web/NAME.png. */
 export async function keepPicture(page: Page, name: string): Promise<void> {
   mkdirSync(PICTURES, { recursive: true });
   await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
 }
 
-/** Fails with each rule of axe-core that the page breaks in its current state, and the elements that break it. */
+/** Asserts that axe-core finds no accessibility violations in the page's current state. */
 export async function assertAccessible(page: Page): Promise<void> {
-  // Evaluated, because the pages' content security policy refuses added scripts.
+  // Inject axe-core with `evaluate`, because the content security policy blocks added script tags.
   if (await page.evaluate("window.axe === undefined")) await page.evaluate(axe.source);
   const { violations } = await page.evaluate<axe.AxeResults>(
     'axe.run({ resultTypes: ["violations"], preload: false })',

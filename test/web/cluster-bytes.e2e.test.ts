@@ -1,4 +1,4 @@
-// The cluster page shows and edits generated values without changing a byte.
+// Property tests that the web UI displays and edits arbitrary values without changing any bytes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";

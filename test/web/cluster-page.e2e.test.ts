@@ -41,7 +41,7 @@ async function whileSuspended(pids: readonly number[], look: () => Promise<void>
   }
 }
 
-/** The page of a member. Everything that the browser complains about goes to `errors`. */
+/** Opens a member's web UI, and collects browser errors in `errors`. */
 async function openPage(member: number | string = 0, { width = 1440, height = 900 } = {}): Promise<Page> {
   const page = await newPage({ viewport: { width, height } });
   errors = errorsOf(page);
@@ -60,10 +60,10 @@ test("a new cluster: what it survives, and the command for a first key", { skip 
 
 test("by keyboard alone: create a key, change it, and go through its history", { skip }, async () => {
   const page = await openPage();
-  // A slow machine draws late, and the user types all the same.
+  // Simulate a slow machine, on which the user types before the next frame is drawn.
   await page.addInitScript("requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000)");
   await page.reload();
-  // Its answers to writes are late, too.
+  // Also delay the responses to writes.
   await page.route("**/v3/kv/txn", async (route) => {
     const response = await route.fetch();
     await delay(500);
@@ -82,7 +82,7 @@ test("by keyboard alone: create a key, change it, and go through its history", {
   await page.keyboard.type('{"perMinute":120}');
   await page.getByRole("button", { name: "Save" }).press("Enter");
   await versions.filter({ hasText: "60 → 120" }).waitFor();
-  // The watch can deliver the change before the save is answered. Until then the dialog is open, and keeps the focus.
+  // The watch can deliver the change before the save returns. Until then the dialog is open, and keeps the focus.
   await page.getByRole("dialog").waitFor({ state: "detached" });
   await page.getByRole("slider", { name: "Revision" }).press("ArrowLeft");
   await page.getByRole("button", { name: "Restore this value" }).waitFor();
@@ -319,17 +319,18 @@ test("behind 250 leases, every member shows the lock, and the lease that ends ne
   await Promise.all([next, ...leases].map(({ id }) => client.revokeLease(id)));
 });
 
-/** Refusals that mean that an earlier call took effect, although it timed out. */
+/** Errors that mean that an earlier call took effect, although it timed out. */
 const ALREADY_APPLIED = /Peer URLs already exists|can only promote a learner member"|member not found/;
 const RETRY_MS_MAX = 120_000;
 
 /**
- * Presses a button of the open dialog until the change is applied: the cluster refuses changes for some seconds after
- * an election, and votes for members that lag. Returns false if the page has not seen a successful answer.
+ * Clicks a button in the open dialog until the change is applied. Retries are needed because the cluster rejects
+ * membership changes for a few seconds after an election, and rejects the promotion of a lagging learner. Returns false
+ * if the page never received a successful response.
  */
 async function pressUntilApplied(page: Page, button: string): Promise<boolean> {
   const dialog = page.getByRole("dialog");
-  // The dialog of a removed member closes without an answer, too.
+  // The dialog also closes without a response when its member is removed.
   const closed = dialog.waitFor({ state: "detached", timeout: 0 }).catch(() => undefined);
   for (const deadline = Date.now() + RETRY_MS_MAX; ; ) {
     const answered = Promise.all([
@@ -361,7 +362,7 @@ async function changeMember(
   else await closeDialog(page);
 }
 
-/** Returns the command that starts the new member. The page shows it only after a successful answer. */
+/** Returns the command that starts the new member. The page shows it only after a successful response. */
 async function addMember(page: Page, peerUrl: string): Promise<string> {
   for (;;) {
     await page.getByRole("button", { name: "Add a member" }).click();
@@ -383,8 +384,8 @@ async function leaderSince(page: Page, term: number): Promise<{ readonly name: s
 }
 
 /**
- * Until the page shows that the member leads. An election can make it the leader first, or depose it before the page
- * sees it.
+ * Transfers leadership until the page shows the member as the leader. A concurrent election can make it the leader
+ * early, or depose it before the page notices.
  */
 async function handOver(page: Page, name: string): Promise<void> {
   const member = page.locator(".members tbody").getByRole("button", { name });
@@ -396,7 +397,7 @@ async function handOver(page: Page, name: string): Promise<void> {
       .or(member.filter({ hasText: "leads" }))
       .first()
       .waitFor();
-    // In one step: the option disappears when the member wins an election.
+    // Check and click atomically, because the option disappears if the member wins an election.
     const isChosen = await option.evaluateAll((radios) => radios.map((radio) => radio.click()).length > 0);
     if (isChosen) {
       await pressUntilApplied(page, `Make ${name} the leader`);
@@ -431,7 +432,7 @@ test("from a follower's page: add a member, promote it, remove it, transfer lead
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   await member.ended();
 
-  // Last: an election would make the other changes wait.
+  // Transfer leadership last, because an election would delay the membership changes.
   for (const place of [follower, follower + 1]) await handOver(page, `m${place + 1}`);
   await page.close();
 });

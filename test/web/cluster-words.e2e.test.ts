@@ -1,4 +1,4 @@
-// The cluster page's sentences about members and about changes of a value, and its tree of keys.
+// Tests the web UI's headline, value diffs and key tree without a browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RoleChange } from "../../src/server/ui/status.ts";
@@ -10,7 +10,7 @@ import { readLevel } from "../../web/cluster/keys/key-tree.ts";
 import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
 import type { KeyValue, MemberCalls, RangeQuestion } from "../../web/cluster/member-calls.ts";
 
-/** "L" leads, "F" follows, "-" doesn't answer, "l" is a learner. */
+/** Returns the headline for a cluster. "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */
 function said(members: string): string {
   const states = Array.from(members, (letter, place): MemberState => {
     const role: RoleChange["role"] = letter === "L" ? "leader" : "follower";
@@ -71,7 +71,7 @@ test("a difference names the fields that changed, or the place in a text", () =>
   assert.deepEqual(changes("same", "same"), []);
 });
 
-/** Keys in memory, and how many of them were read. */
+/** A fake in-memory store that counts the keys that it returns. */
 function store(keys: readonly string[]): { readonly calls: MemberCalls; read: number } {
   const sorted = keys.toSorted();
   const counted = {

@@ -1,4 +1,4 @@
-// Values that editors and decoders tend to change, with one character per byte.
+// Generates byte strings that text editors and decoders tend to corrupt.
 import type { Prng } from "../../src/base/index.ts";
 import { type Bytes, bytesOf } from "../../web/cluster/bytes.ts";
 

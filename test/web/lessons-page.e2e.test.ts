@@ -1,5 +1,4 @@
-// The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor
-// who interferes.
+// Browser tests for the playground's lessons: starting a lesson, hiding hints during a question, and changing the run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BrowserContextOptions, Page } from "playwright-core";

@@ -9,7 +9,7 @@ import { Playground } from "../../web/playground/playground.ts";
 
 const [election] = lessons;
 
-/** A playground whose simulator answers at once, where the page has a worker. */
+/** Creates a playground with a synchronous simulator in place of the web worker. */
 function newPlayground(): Playground {
   const events: TraceEvent[] = [];
   let simulated: SteppedRun | undefined;
@@ -33,7 +33,7 @@ function newPlayground(): Playground {
   return playground;
 }
 
-/** Plays until the playground stops by itself, and returns the captions that it showed. */
+/** Plays until the playground pauses, and returns the captions that it showed. */
 function playOut(playground: Playground): readonly string[] {
   const captions = new Set<string>();
   for (let frame = 0; playground.isPlaying; frame++) {

@@ -1,4 +1,4 @@
-// The lessons' sentences, checked against the traces of their runs. Each proof follows its lesson's texts in order.
+// Checks each lesson's statements against the trace of its run. The assertions follow the order of the lesson's text.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";
@@ -71,7 +71,7 @@ class Past {
   }
 }
 
-/** The moments of one question. */
+/** The state of the run at each stage of one question. */
 interface Moments {
   /** The end of each caption. */
   readonly told: readonly Past[];

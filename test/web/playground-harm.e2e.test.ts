@@ -1,5 +1,5 @@
-// The runs of "Break it", on the core with the page's switches: the trace shows the harm, and every step that the page
-// names.
+// Runs the "Break it" demonstrations on the Raft core with the playground's injected bugs. Checks that each trace
+// contains the expected failure and matches every caption.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
@@ -34,7 +34,7 @@ function run({ plan }: Demonstration, bug: string | undefined) {
   return { recording, readings };
 }
 
-/** All that holds at a moment, as short statements: "n1 leader 1", "n2 has 2 put k0=fig", "c1 n1 written". */
+/** Describes the state at a time as short facts, such as "n1 leader 1" and "c1 n1 written". */
 function factsAt({ recording, readings }: ReturnType<typeof run>, at: number): readonly string[] {
   const { view, members, event, cutOff } = momentAt(recording, at, readings);
   const ofMembers = members.flatMap((id) => {

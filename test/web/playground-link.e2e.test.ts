@@ -1,4 +1,4 @@
-// Links to moments, as text: what is written is read again, whatever a visitor has typed.
+// Tests that playground links round-trip, whatever the user has typed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Act, formatAct, parseAct } from "../../web/playground/acts.ts";

@@ -1,4 +1,4 @@
-// The playground's drawing and words, held against the runs that they show.
+// Checks the playground's layout and text against the simulated runs that they describe.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";

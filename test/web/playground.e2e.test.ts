@@ -1,4 +1,4 @@
-// The playground as people use it: watch an election, interfere, go back, share the run, and keep it as a file.
+// Browser tests for the playground: playback, fault injection, branches, links and scenario files.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -16,7 +16,7 @@ const directory = temporaryDirectory();
 const place = `${useBuiltSite()}index.html`;
 const newPage = useBrowser();
 
-/** The page in a browser of its own, without any error. */
+/** Opens the playground in a new browser context. Any uncaught page error fails the test. */
 async function visit(hash = "", options: BrowserContextOptions = {}): Promise<Page> {
   const page = await newPage({ viewport: { width: 1440, height: 900 }, ...options });
   page.on("pageerror", (error) => assert.fail(String(error)));
@@ -28,7 +28,7 @@ const titleOf = (page: Page, text: RegExp) => page.getByRole("heading", { level:
 const member = (page: Page, name: string, part: RegExp) =>
   page.locator(`[data-member="${name}"]`).filter({ hasText: part }).waitFor();
 
-/** The run as a file, with the hash that the page names. */
+/** Saves the run as a scenario file, and returns its text and trace hash. */
 async function savedFile(page: Page): Promise<{ readonly text: string; readonly traceHash: string | undefined }> {
   const [download] = await Promise.all([
     page.waitForEvent("download"),
@@ -42,7 +42,7 @@ test("an election begins by itself, and can be stepped through and back", { skip
   const playing = await visit();
   await titleOf(playing, /a3 leads/);
   await playing.context().close();
-  // Not the same page: one that plays keeps writing its address, which would race with a navigation.
+  // Use a new page, because a playing page keeps updating its URL, which would race with the navigation.
   const page = await visit("#seed=1&at=100");
   await titleOf(page, /No leader/);
   await page.keyboard.press("e");

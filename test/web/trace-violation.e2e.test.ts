@@ -1,4 +1,4 @@
-// The picture of a history that is not linearizable: words fit, and the legal order reads from left to right.
+// Tests the diagram of a non-linearizable history: labels must fit, and the legal order must run from left to right.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkRecorded, pictureOf, readHistory } from "../../src/lab/checker/index.ts";

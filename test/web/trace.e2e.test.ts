@@ -1,4 +1,4 @@
-// The trace viewer as its users meet it, in Chromium, on real runs. Each test leaves a picture in test-output/web.
+// Tests the trace viewer in Chromium on real runs. Screenshots are saved in test-output/web.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -35,7 +35,7 @@ after(async () => {
   for (const site of sites) await site.close();
 });
 
-/** A page that shows files, and the errors that it meets. */
+/** Opens files in the trace viewer, and collects the page's errors. */
 async function open(files: readonly string[], fragment?: string): Promise<{ page: Page; errors: readonly string[] }> {
   const site = await serveSite({ page: "trace.html", files, ...(fragment !== undefined && { fragment }) });
   sites.push(site);
@@ -91,7 +91,7 @@ function recordingIn(file: string) {
 
 interface Painting {
   readonly texts: readonly { readonly text: string; readonly x: number; readonly y: number; readonly order: number }[];
-  /** The place of the last stroked line among the calls. */
+  /** The position of the last `stroke` call in the drawing order. */
   readonly lastStroke: number;
 }
 
@@ -179,7 +179,7 @@ test("a search finds events by member and type, and stepping follows it", { skip
   const { page } = await open([plain]);
   await title(page, WHOLE);
   await page.keyboard.press("/");
-  // In one piece: after a pause between two keys, the page would count the matches of half the query.
+  // Insert the whole query at once. A pause between keystrokes would trigger a search for a partial query.
   await page.keyboard.insertText("n3 RequestVote term:6");
   const found = page.getByRole("status");
   await found.waitFor();
@@ -358,7 +358,7 @@ test("a busy machine is named above the verdict", { skip }, async () => {
 test("arrows are labelled, a click shows a message's fields, and lanes follow the messages", { skip }, async () => {
   const run = elected().event({ type: "partition", at: 2, groups: [REPLICAS.slice(0, 2), REPLICAS.slice(2)] });
   run.replicate(3, "0002", ["0003", "0004"], { term: 2 });
-  // The runner's own view: it hears only the majority.
+  // The runner wrongly records 0000 as a follower, because it tracks only the majority's leader.
   run.event({ type: "state", at: 3.1, replica: "0000", role: "follower" });
   run.peer(4, "0000", "0001", { more: { leaderCommit: 24, entries: [{ term: 1, key: "K", value: "v" }] } });
   const { page, errors } = await open([courseTrace("fields.jsonl", judged(run))], "from=3900&to=4100");

@@ -17,7 +17,7 @@ interface ActionsProps {
 interface Offers {
   readonly mayAdd: boolean;
   readonly mayBackUp: boolean;
-  /** Undefined: no user is signed in. */
+  /** Undefined if no user is signed in. */
   readonly signOut: (() => void) | undefined;
 }
 
@@ -48,7 +48,7 @@ export function Actions({ calls, state, mayAdd, mayBackUp, signOut }: ActionsPro
   );
 }
 
-/** Opens the viewer beside this page, which keeps the trace while it is open. */
+/** Opens the trace viewer in a new tab. The trace is a blob URL, which is valid while this page stays open. */
 function TraceButton({ calls }: Pick<ActionsProps, "calls">): JSX.Element {
   const [problem, setProblem] = useState("");
   const open = async (): Promise<void> => {

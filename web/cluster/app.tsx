@@ -1,4 +1,4 @@
-// The cluster page: members, activity, keys, locks and leases.
+// The root component of the web UI: members, activity, keys, locks and leases.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
@@ -16,7 +16,7 @@ import { ago, counted } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
 import { usePolled } from "./use-polled.ts";
 
-/** A killed member must show within a second. */
+/** Short enough for a member's failure to appear within a second. */
 const POLL_MS = 400;
 
 const KEYS: KeyList = [
@@ -59,7 +59,7 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void>
       } catch (error) {
         // A newer request was sent meanwhile, for example after a sign-in, so this failure is obsolete.
         if (number !== asked) return;
-        // A slow answer must not remove the sign-in form while the user fills it in.
+        // A slow response must not remove the sign-in form while the user fills it in.
         if (problem !== "signed out")
           problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no response";
       }
@@ -221,7 +221,7 @@ function OtherPages({ state }: { readonly state: ClusterState }): JSX.Element {
   );
 }
 
-/** P enlarges everything, for projectors; ? lists the keys. */
+/** Handles keyboard shortcuts: "P" enlarges the page for projectors, and "?" lists the shortcuts. */
 function usePageKeys(): { readonly areKeysShown: boolean; readonly hideKeys: () => void } {
   const [areKeysShown, setKeysShown] = useState(false);
   useLayoutEffect(() => {

@@ -22,18 +22,18 @@ export function arrayOf(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(bytes, (character) => character.charCodeAt(0));
 }
 
-/** Undefined: not UTF-8, or with control characters other than line breaks and tabs. */
+/** Decodes UTF-8. Returns undefined for invalid UTF-8, or for control characters other than line breaks and tabs. */
 export function textOf(bytes: Bytes): string | undefined {
   try {
     const text = strict.decode(arrayOf(bytes));
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern detects control characters
     return /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f]/.test(text) ? undefined : text;
   } catch {
     return undefined;
   }
 }
 
-/** "89 50 4e 47", up to `count` bytes. */
+/** Formats up to `count` bytes in hexadecimal, such as "89 50 4e 47". */
 export function hexOf(bytes: Bytes, count = bytes.length): string {
   const shown = Array.from(bytes.slice(0, count), (character) => character.charCodeAt(0).toString(16).padStart(2, "0"));
   return shown.join(" ") + (bytes.length > count ? " …" : "");

@@ -4,12 +4,12 @@ import type { ClusterStatus, ListedMember, MemberReport, RoleChange, Second } fr
 /** The period that the page shows. */
 export const WINDOW_MS = 300_000;
 
-/** One run of a member, with the times of the page's clock. */
+/** One lifetime of a member's process. Times are converted to the page's clock. */
 interface Run {
   readonly id: string;
   /**
-   * From the member's clock to the page's. The smallest one is the most accurate, because its response had the least
-   * delay.
+   * The offset that converts the member's clock to the page's clock. The smallest observed offset is the most accurate,
+   * because that response had the least delay.
    */
   offset: number;
   seconds: readonly Second[];
@@ -20,7 +20,7 @@ interface Run {
 }
 
 export interface MemberState extends ListedMember {
-  /** When it last answered, on the page's clock. */
+  /** The time of the member's last response, on the page's clock. */
   readonly heardAt: number | undefined;
 }
 
@@ -37,7 +37,7 @@ export class ClusterState {
   #answeredAt = 0;
   readonly #runs = new Map<string, Run[]>();
 
-  /** The last answer; undefined before the first one. */
+  /** The latest status response, if any. */
   get answer(): ClusterStatus | undefined {
     return this.#answer;
   }

@@ -73,7 +73,7 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
   );
 }
 
-/** The selected key is part of the address. */
+/** Keeps the selected key in the URL fragment. */
 function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
   const read = (): Bytes | undefined => {
     const text = new URLSearchParams(location.hash.slice(1)).get("key");

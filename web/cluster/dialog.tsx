@@ -9,7 +9,7 @@ const INDETERMINATE = "No response arrived. The change may or may not have been 
 export interface DialogProps {
   readonly title: string;
   readonly close: () => void;
-  /** Absent: the dialog only informs. */
+  /** Omitted for a purely informational dialog. */
   readonly action?: {
     readonly label: string;
     readonly run: () => Promise<void>;
@@ -24,7 +24,7 @@ export function Dialog({ title, close, action, children }: DialogProps): JSX.Ele
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isRunning, setRunning] = useState(false);
-  // Before the next frame, so that the next keystroke reaches the dialog.
+  // A layout effect opens the dialog before the next frame, so that it receives the next keystroke.
   useLayoutEffect(() => {
     const before = document.activeElement;
     const dialog = element.current;

@@ -10,7 +10,7 @@ export interface Headline {
   readonly second: string;
 }
 
-/** Entries that a healthy follower may lack for a moment. */
+/** How many entries a follower may lag before it is reported as catching up. */
 const LAG_MAX = 1000;
 
 /** How many of these voters may fail without losing the quorum. */
@@ -29,7 +29,7 @@ export function isMajorityUp(members: readonly MemberState[]): boolean {
   return 2 * voters.filter(({ isUp }) => isUp).length > voters.length;
 }
 
-/** For the bar: whether this user can write through this page now. Undefined: not known yet. */
+/** Returns the top bar's summary of whether the user can write, or undefined while the permissions are loading. */
 export function accessOf(
   members: readonly MemberState[],
   page: { readonly isAnswering: boolean; readonly isWritable: boolean; readonly rights: Rights | undefined },
@@ -43,7 +43,7 @@ export function accessOf(
   return page.rights.isRoot ? "can write" : "can write some keys";
 }
 
-/** A member of an older version reports no role. Its followers name it. */
+/** Finds the leader. A member of an older version reports no role, so its followers' reports are used instead. */
 export function leaderIn(members: readonly MemberState[]): MemberState | undefined {
   const up = members.filter(({ isUp }) => isUp);
   const isFollowed = (id: string): boolean => up.some(({ figures }) => figures?.standing.leader === id);
@@ -129,7 +129,7 @@ function alarmIn(members: readonly MemberState[]): Headline | undefined {
   return undefined;
 }
 
-/** The last change of leadership, if the page has seen it. */
+/** Describes the most recent leader change, or names the current leader if no change was observed. */
 function story(members: readonly MemberState[], pauses: readonly Pause[], now: number): string {
   const nameOf = (id: string | undefined): string =>
     members.find((member) => member.id === id)?.name ?? "a removed member";

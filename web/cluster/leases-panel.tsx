@@ -105,7 +105,7 @@ function ContestRow({
   );
 }
 
-/** A candidate writes a value; a lock has none, or one that names its holder. */
+/** Shows a lock holder or an election leader. A value that is empty or has a `holder` field indicates a lock. */
 function Holder({ lease, value }: NonNullable<Contest["holder"]>): JSX.Element {
   const name = holderIn(value.bytes);
   if (name === undefined && value.bytes !== "")

@@ -1,11 +1,11 @@
-// The member's survey of leases, locks and elections, with times on the page's clock.
+// Helpers for the member's overview of leases, locks and elections. Times use the page's clock.
 import type { LeaseOverview } from "../../src/server/ui/status.ts";
 
 export interface Leases extends LeaseOverview {
   readonly receivedAt: number;
 }
 
-/** Undefined: the leader has not reported it. */
+/** Returns a lease's remaining TTL in seconds, or undefined if the leader has not reported it. */
 export function secondsLeft({ times, receivedAt }: Leases, lease: string, now: number): number | undefined {
   const time = times[lease];
   return time && Math.max(0, Math.round(time.remainingSeconds - Math.max(0, now - receivedAt) / 1000));
@@ -18,7 +18,7 @@ export function timeLeft(leases: Leases | undefined, lease: string, now: number)
   return seconds < 36_000 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
-/** The sentence for an empty list. It claims no more than the survey has covered. */
+/** Returns the text for an empty list, qualified if the overview may be stale or limited by permissions. */
 export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseOverview): string {
   const among = isRestricted ? " among the keys that you can read" : "";
   const noun = what === "contests" ? "locks or elections" : "leases";

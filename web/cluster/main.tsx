@@ -1,4 +1,4 @@
-// The page's entry.
+// The entry point of the web UI.
 import { render } from "preact";
 import { App } from "./app.tsx";
 import "./cluster.css";

@@ -2,9 +2,9 @@
 import type { ClusterStatus, LeaseOverview, Rights } from "../../src/server/ui/status.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
-/** The member refused the call, or is unreachable. */
+/** The member rejected the call, or is unreachable. */
 export class CallError extends Error {
-  /** 0: the member doesn't answer. */
+  /** The HTTP status, or 0 if the member did not respond. */
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -12,7 +12,7 @@ export class CallError extends Error {
     this.status = status;
   }
 
-  /** A write that ends with this error may still take effect. */
+  /** Whether a write that failed with this error may still take effect. */
   get isIndeterminate(): boolean {
     return this.status === 0 || /request timed out|leader changed|server stopped/.test(this.message);
   }
@@ -27,7 +27,7 @@ export class CallError extends Error {
 const ANSWER_BYTES_MAX = 8_000_000;
 const FIGURES_MS_MAX = 2500;
 const SURVEY_MS_MAX = 15_000;
-/** See src/server/ui/serve-ui.ts. */
+/** The maximum number of lease TTLs per request. See src/server/ui/serve-ui.ts. */
 const TIMED_MAX = 300;
 
 export interface KeyValue {
@@ -36,7 +36,7 @@ export interface KeyValue {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
-  /** Decimal; "0": none. */
+  /** The lease ID in decimal, or "0" for no lease. */
   readonly lease: string;
 }
 
@@ -78,7 +78,7 @@ export interface RangeAnswer {
 
 export interface RangeQuestion {
   readonly from: Bytes;
-  /** Absent: only the key `from`. */
+  /** The exclusive end of the range. If omitted, only the key `from` is read. */
   readonly to?: Bytes;
   readonly limit?: number;
   readonly keysOnly?: boolean;
@@ -86,7 +86,7 @@ export interface RangeQuestion {
   readonly revision?: number;
 }
 
-/** Calls with the token of the user who has signed in. The token is in the memory of the page only. */
+/** Sends requests with the signed-in user's token, which is kept only in memory. */
 export class MemberCalls {
   #token: string | undefined;
   user: string | undefined;
@@ -116,12 +116,12 @@ export class MemberCalls {
     return this.#get(`leases?${query}`, SURVEY_MS_MAX);
   }
 
-  /** The last seconds of the cluster as a trace. */
+  /** Downloads a trace of the cluster's last 30 seconds. */
   async trace(): Promise<Blob> {
     return (await reach("last-30-s.jsonl", { headers: this.#headers() })).blob();
   }
 
-  /** Resolves when the member with this id, in decimal, leads. */
+  /** Transfers leadership to the member with this decimal ID, and resolves when the transfer is complete. */
   async moveLeader(targetID: string): Promise<void> {
     const headers = { ...this.#headers(), "keelson-forward": "leader" };
     await reach("../v3/maintenance/transfer-leadership", {
@@ -188,7 +188,7 @@ function noAnswer(): CallError {
   return new CallError(0, "this member is not responding");
 }
 
-/** The gateway's errors are JSON, those of the guard plain text. */
+/** Extracts the message from an error response. The gateway sends JSON, while other errors are plain text. */
 function reasonIn(text: string): string {
   try {
     const { message, error } = JSON.parse(text);
@@ -208,7 +208,7 @@ async function boundedText(response: Response): Promise<string> {
   return text;
 }
 
-/** Safari has no iterator for streams. Leaving the loop cancels the response. */
+/** Iterates over a response body, because Safari's streams aren't iterable. Leaving the loop cancels the response. */
 async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void, undefined> {
   const reader = response.body?.getReader();
   if (reader === undefined) return;

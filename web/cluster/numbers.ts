@@ -2,17 +2,17 @@
 
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
-/** "9,841" */
+/** Formats an integer, such as "9,841". */
 export function count(value: number): string {
   return WHOLE.format(value);
 }
 
-/** "1 key", "300 keys" */
+/** Formats a count with a noun, such as "1 key" or "300 keys". */
 export function counted(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
-/** "788 KB" */
+/** Formats a size, such as "788 KB". */
 export function size(bytes: number): string {
   const units = ["B", "KB", "MB", "GB", "TB"];
   let [value, unit] = [bytes, 0];
@@ -20,18 +20,18 @@ export function size(bytes: number): string {
   return `${short(value)} ${units[unit]}`;
 }
 
-/** At most three significant digits: 2.61 is 2.6, 26.1 is 26. */
+/** Rounds to one decimal below 10, and to an integer otherwise: 2.61 becomes "2.6", and 26.1 becomes "26". */
 export function short(value: number): string {
   return value < 10 ? String(Number(value.toFixed(1))) : count(value);
 }
 
-/** "4 s", "350 ms", "5.1 s" */
+/** Formats a duration, such as "350 ms" or "5.1 s". */
 export function duration(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`;
   return ms < 120_000 ? `${short(ms / 1000)} s` : `${short(ms / 60_000)} min`;
 }
 
-/** "7 s ago", "2 minutes ago" */
+/** Formats an age, such as "7 s ago" or "2 minutes ago". */
 export function ago(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 1) return "just now";

@@ -12,7 +12,7 @@ export interface Polled<Answer> {
   readonly error?: CallError;
 }
 
-/** Uses the newest `ask`. When `trigger` changes, the next request is sent immediately. */
+/** Polls with the most recently passed `ask` function. A change of `trigger` causes an immediate request. */
 export function usePolled<Answer>(ask: () => Promise<Answer>, trigger?: unknown): Polled<Answer> {
   const [polled, setPolled] = useState<Polled<Answer>>({});
   const newest = useRef(ask);

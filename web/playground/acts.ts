@@ -1,12 +1,13 @@
-// The visitor's acts on a cluster, in three forms: text in a link, a description, and decisions of the simulator.
+// The user's actions on the simulated cluster (faults and requests), and their conversion to link text, descriptions
+// and simulator decisions.
 import type { Action, Decision, MemberRequest } from "../../src/lab/simulator/index.ts";
 
-/** "crash a1 at 1060 ms". In a link: crash:a1@1060. */
+/** One user action, such as crashing a1 at 1060 ms. In a link, this is written as `crash:a1@1060`. */
 export interface Act {
   readonly verb: Verb;
   /** The arguments; SHAPES lists them for each verb. */
   readonly args: readonly string[];
-  /** Virtual ms. */
+  /** Virtual time in milliseconds. */
   readonly at: number;
 }
 
@@ -15,11 +16,11 @@ const A_DAY_MS = 86_400_000;
 /** The downtime of a running member that is restarted. */
 const RESTART_MS = 100;
 
-/** Members are called a1, a2, ...; those of a file that runs the bare core n1, n2, ... */
+/** Members are named a1, a2 and so on, or n1, n2 and so on in scenarios that run only the Raft core. */
 const MEMBER = /^[an]\d{1,2}$/;
 const LINK = /^[an]\d{1,2}[->][an]\d{1,2}$/;
 const GROUP = /^([an]\d{1,2}(\+[an]\d{1,2})*|[an]\d{1,2}[->][an]\d{1,2})$/;
-/** The n-th message on a link. Clients send and receive, too. */
+/** Identifies the nth message on a link, as in `a1>a2*3`. Either end may be a client. */
 const MESSAGE = /^[anc]\d{1,2}>[anc]\d{1,2}\*\d{1,9}$/;
 const KEY = /^k\d{1,9}$/;
 const NAME = /^(?!k\d+$).{1,200}$/s;
@@ -34,7 +35,7 @@ const SHAPES = {
   resume: [MEMBER],
   wipe: [MEMBER],
   campaign: [MEMBER],
-  /** a1+a2: these are cut off from the others. a1-a2: the link between them. a1>a2: one direction of it. */
+  /** `a1+a2` isolates these members from the rest, `a1-a2` cuts their link, and `a1>a2` cuts it in one direction. */
   cut: [GROUP],
   heal: [/^(all|[an]\d{1,2}[->][an]\d{1,2})$/],
   drop: [MESSAGE],
@@ -72,7 +73,7 @@ export function formatAct({ verb, args, at }: Act): string {
   return `${[verb, ...args.map(plain)].join(":")}@${at}`;
 }
 
-/** Reads what `formatAct` wrote; undefined when it isn't an act. */
+/** Parses the output of `formatAct`. Returns undefined if the text is invalid. */
 export function parseAct(text: string): Act | undefined {
   const [, what = "", time = ""] = /^(.*)@(\d{1,8}(?:\.\d{1,3})?)$/s.exec(text) ?? [];
   const [verb = "", ...encoded] = what.split(":");
@@ -146,7 +147,7 @@ export function describeAct({ verb, args }: Act): string {
   }
 }
 
-/** "a1", "a1 and a2", "a1, a2 and a3". */
+/** Joins names into an English list, such as "a1, a2 and a3". */
 export function listOf(names: readonly string[]): string {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
@@ -239,7 +240,7 @@ function isDown(before: readonly Act[], member: string): boolean {
   return last?.verb === "crash";
 }
 
-/** The one-way links ("a1>a2") that a cut is about. */
+/** Returns the directed links, such as "a1>a2", that a cut affects. */
 function linksInCut(what: string, members: readonly string[]): readonly string[] {
   if (what.includes(">")) return [what];
   if (what.includes("-")) {

@@ -61,7 +61,7 @@ export function App(): JSX.Element {
   const { members } = moment;
   const size = members.length || plan.size;
   const { headline, badge, broken, harms } = useNarration(playground, moment);
-  // A link to a run of "Break it" opens its panel.
+  // Open the "Break it" panel when a link points to one of its demonstrations.
   const demonstration = demonstrationOf(plan);
   useEffect(() => {
     if (demonstration !== undefined) setPanel("break");
@@ -263,19 +263,17 @@ function usePlayground(): {
   return all;
 }
 
-/** Keeps the URL in step with the run and the time, and opens any URL that the visitor enters. */
+/** Keeps the URL in sync with the run and the time, and opens any URL that the visitor enters. */
 function useLink(
   playground: Playground,
   files: RunFiles,
 ): { readonly link: string; readonly question: VersionQuestion | undefined } {
   const [link, setLink] = useState("#");
   const [question, setQuestion] = useState<VersionQuestion>();
-  /**
-   * The address that the page has opened or written last. Any other one is the visitor's, and is about to be opened.
-   */
+  /** The URL fragment that the page last opened or wrote. Any other fragment was entered by the user. */
   const own = useRef<string>(undefined);
   useEffect(() => {
-    /** The address stays as it is until the answer. Never resolves if the visitor enters another address first. */
+    /** Asks whether to run a link from another version. Never resolves if the user enters another URL first. */
     const ask = async (version: string): Promise<boolean> => {
       playground.isPlaying = false;
       const shouldRun = await new Promise<boolean>((answer) => setQuestion({ version, answer }));

@@ -27,7 +27,8 @@ export function save({ text }: Extract<WorkerEvent, { type: "written" }>, seed: 
 }
 
 /**
- * The plan for a file: the visitor's own acts if it was saved here and is unchanged, otherwise the scenario as it is.
+ * Returns the plan for a scenario file. An unmodified file saved by the playground restores the user's actions. Any
+ * other file is opened as a plain scenario.
  */
 export async function planOf(scenario: Scenario, remark: string): Promise<Plan> {
   const { seed, settings, decisions } = scenario;

@@ -43,7 +43,7 @@ export function press(event: KeyboardEvent, targets: KeyTargets): boolean {
       selectNext(targets, event.key === "ArrowDown" ? 1 : -1);
       return true;
     case "Enter":
-      // Between the member and its buttons, Tab would stop at every entry of the logs.
+      // Jump to the member's action buttons, because Tab would first stop at every log entry.
       if (selection?.kind !== "member" || !(event.target instanceof Element)) return false;
       if (event.target.getAttribute("data-member") !== selection.member) return false;
       document.querySelector<HTMLElement>(".acting .button")?.focus();

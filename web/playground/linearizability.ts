@@ -7,17 +7,17 @@ import { TRACE_FORMAT, TRACE_VERSION } from "../../src/lab/trace/index.ts";
 
 /** The checker's budget, worth a few milliseconds. If it runs out, the page shows no verdict. */
 const STEPS_MAX = 50_000;
-/** Longer histories aren't checked, because the check repeats after each answer. */
+/** Longer histories aren't checked, because the check repeats after each response. */
 const ANSWERS_MAX = 500;
 
-/** The number of operations answered up to an event. Those that the client abandoned don't count. */
+/** The number of operations that have completed successfully up to an event. */
 export function answersAt(recording: Recording, event: number): number {
   return recording.operations.all.filter(
     ({ returned, returnedEvent = Number.POSITIVE_INFINITY }) => returned?.outcome === "ok" && returnedEvent <= event,
   ).length;
 }
 
-/** "linearizable", "not linearizable"; undefined: there is nothing to check, or it is too hard. */
+/** Checks the history up to an event. Returns undefined if it is empty or too expensive to check. */
 export function verdictAt(recording: Recording, event: number): "linearizable" | "not linearizable" | undefined {
   const lines = recording.operations.all
     .flatMap(({ event: begun, invoked, returned, returnedEvent = Number.POSITIVE_INFINITY }) => [

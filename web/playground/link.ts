@@ -32,7 +32,7 @@ const RUN_FIELDS = ["seed", "members", "writer", "bug", "do", "z"];
 export async function formatLink({ plan, at, progress }: LinkTarget, version: string): Promise<string> {
   const moment = `at=${Math.round(at * 1000) / 1000}`;
   const inLesson = progress === undefined ? [] : fieldsOf(progress);
-  // The name stands for the lesson's run in every version.
+  // The lesson name identifies an unmodified run, so the link needs no seed, actions or version.
   if (progress !== undefined && keyOf(plan) === keyOf(progress.lesson.plan))
     return `#${[...inLesson, moment].join("&")}`;
   const { seed, size, acts, hasWriter, opened, bug } = plan;

@@ -1,4 +1,4 @@
-// The page's entry.
+// The entry point of the playground.
 import { render } from "preact";
 import { App } from "./app.tsx";
 import "./playground.css";

@@ -1,4 +1,4 @@
-// The moments of a run that one can jump to.
+// Finds the points in a run that the step and seek controls jump to.
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
@@ -9,7 +9,7 @@ interface From {
   readonly direction: 1 | -1;
 }
 
-/** The time of the nearest moment in which something can be seen to happen; heartbeats don't count. */
+/** Returns the time of the next or previous visible event, ignoring heartbeats. */
 export function stepFrom(
   recording: Recording,
   { at, direction, member }: From & { readonly member?: string | undefined },
@@ -20,7 +20,7 @@ export function stepFrom(
   });
 }
 
-/** The time of the nearest election that is won, of the nearest commit, or of the nearest broken rule. */
+/** Returns the time of the next or previous election win, commit or invariant violation. */
 export function momentOf(recording: Recording, { goal, ...from }: From & { readonly goal: Goal }): number | undefined {
   return findNearestTime(recording, from, (number) => {
     const event = recording.event(number);

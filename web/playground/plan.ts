@@ -8,18 +8,18 @@ export interface Plan {
   /** The initial number of members. */
   readonly size: number;
   readonly acts: readonly Act[];
-  /** A client writes a value now and then, so that there is something to see. */
+  /** Whether a background client writes periodically, so that the cluster shows some activity. */
   readonly hasWriter?: boolean;
   /** A scenario file that was opened: its settings and decisions come first. */
   readonly opened?: Scenario;
-  /** The mistake that the members make: see planted-bugs.ts. */
+  /** The name of the injected bug. See planted-bugs.ts. */
   readonly bug?: string;
 }
 
 export const SIZES = [3, 4, 5, 6, 7] as const;
 export const FIRST_PLAN: Plan = { seed: "1", size: 5, acts: [], hasWriter: true };
 
-/** Operations last up to 1.5 s, and a client has one at a time. */
+/** Several clients are needed, because each runs one operation at a time and an operation may take 1.5 s. */
 const CLIENTS = 5;
 
 /** The background writer's values and schedule. Times are virtual ms. */

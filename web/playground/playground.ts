@@ -51,17 +51,17 @@ export interface Branch {
   readonly outcome?: string | undefined;
 }
 
-/** A lesson's control of time. */
+/** The interface through which a lesson controls playback. */
 export interface Guide {
-  /** No later moment can be shown. */
+  /** The latest virtual time that may be displayed. */
   readonly horizonMs: number;
-  /** The moment to show after `realMs` of playing; undefined: the visitor's speed applies. */
+  /** Returns the virtual time to show after playing for `realMs`, or undefined to use the selected speed. */
   momentAfter(realMs: number): number | undefined;
-  /** Called when the horizon is shown. */
+  /** Called when playback reaches `horizonMs`. */
   arrive(): void;
 }
 
-/** The port to the worker. Tests replace it. */
+/** The interface to the simulation worker. Tests replace it. */
 export interface Simulator {
   order(order: WorkerCommand): void;
 }
@@ -135,7 +135,7 @@ export class Playground {
     this.#goal = undefined;
     this.#show = undefined;
     this.notice = undefined;
-    // A prepared run is short, and gets the whole axis.
+    // A demonstration is short, so scale the time axis to fit it.
     const prepared = demonstrationOf(plan);
     this.#stripMs = prepared === undefined ? STRIP_MS : endOf(prepared, false) + STRIP_FUTURE_MS;
     const known = this.branches
@@ -169,7 +169,7 @@ export class Playground {
     this.open({ ...plan, acts: [...plan.acts, ...acts].toSorted((one, other) => one.at - other.at) }, at);
   }
 
-  /** Extends the last act, and replaces the branch that it started. */
+  /** Adds an action like `act`, but replaces the current branch instead of keeping it. */
   actAsWell(act: Act): void {
     const { plan } = this;
     this.act(act);
@@ -257,7 +257,7 @@ export class Playground {
     }
   }
 
-  /** Hands the control of time to a lesson and plays, or takes it back and pauses. */
+  /** Gives a lesson control of playback and starts playing. Passing undefined ends the lesson and pauses. */
   follow(guide: Guide | undefined): void {
     this.guide = guide;
     this.isPlaying = guide !== undefined;
@@ -317,8 +317,8 @@ export class Playground {
 }
 
 /**
- * The simulator skips the loss of a disk that the cluster could not survive. The page offers none, but a link may hold
- * one.
+ * Returns a notice if the simulator skipped erasing a disk because the cluster could not have survived it. The UI never
+ * offers such an action, but a link may contain one.
  */
 function skippedWipeNotice({ plan, readings, reachedMs }: Run): string | undefined {
   const [member] = plan.acts.flatMap(({ verb, args: [wiped = ""], at }) =>

@@ -8,7 +8,7 @@ import { type Chip, candidateOf, isUp, type Moment } from "./stage/moment.ts";
 export interface Suggestion {
   readonly label: string;
   readonly acts: readonly Act[];
-  /** The reason why it can't be done now; the page shows that instead. */
+  /** Why the action is unavailable. If set, clicking the button shows this text instead of running the action. */
   readonly refusal?: string;
 }
 
@@ -73,8 +73,8 @@ export function suggestionsFor(
 }
 
 /**
- * The next step towards a full cluster. A member that lost its disk has forgotten its promises, so it never returns: it
- * is removed, and a new one is added as a learner and promoted.
+ * Suggests the next step in replacing a member that lost its disk. Such a member has lost its votes and its log, so it
+ * must not rejoin: it is removed, and a new member is added as a learner and promoted.
  */
 function suggestReplacement(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
   const { view, members, voters, leader } = moment;

@@ -2,7 +2,7 @@
 import type { GaugeReading, RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
-/** A command of the page. A new run replaces the previous one. */
+/** A command from the page to the worker. A new run replaces the previous one. */
 export type WorkerCommand =
   | {
       readonly type: "run";
@@ -16,7 +16,7 @@ export type WorkerCommand =
   | { readonly type: "write"; readonly scenario: Scenario; readonly remark: string }
   | { readonly type: "read"; readonly text: string; readonly file: string };
 
-/** An event of the worker. */
+/** A message from the worker to the page. */
 export type WorkerEvent =
   | {
       readonly type: "events";
@@ -24,14 +24,12 @@ export type WorkerEvent =
       readonly events: readonly TraceEvent[];
       readonly readings: readonly GaugeReading[];
       readonly reachedMs: number;
-      /**
-       * The broken rule that ended the run. With a planted bug the run continues, and only its trace has the violation.
-       */
+      /** The violation that ended the run. With an injected bug, the run continues and the violation is only traced. */
       readonly violation?: RuleViolation;
     }
   /** The scenario as a file, and the hash that `keelson replay` prints for it. */
   | { readonly type: "written"; readonly text: string; readonly traceHash: string }
   | { readonly type: "read"; readonly scenario: Scenario; readonly remark: string }
   | { readonly type: "unreadable"; readonly reason: string }
-  /** The simulator can't run this at all. */
+  /** The simulation could not be started. */
   | { readonly type: "failed"; readonly run: number; readonly reason: string };

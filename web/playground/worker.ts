@@ -73,7 +73,7 @@ function proceed({ run, untilMs }: Extract<WorkerCommand, { type: "continue" }>)
 }
 
 function write({ scenario, remark }: Extract<WorkerCommand, { type: "write" }>): void {
-  // `keelson replay` has no planted bugs.
+  // Disable the injected bug, so that the trace hash matches that of `keelson replay`.
   switchOn(undefined);
   const { traceHash, violation } = runScenarioWithoutModel(scenario);
   const expect = violation === undefined ? "passes" : { oracle: violation.oracle, rule: violation.rule };

@@ -1,4 +1,4 @@
-// The list of a page's keys, which `?` shows.
+// The dialog that lists a page's keyboard shortcuts. The `?` key opens it.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 
@@ -13,8 +13,8 @@ export interface KeysDialogProps {
 }
 
 /**
- * While the dialog is open, the page's shortcuts are disabled, so that Escape reaches the dialog. `?` passes, to close
- * it.
+ * Disables the page's shortcuts while the dialog is open, so that Escape reaches the dialog. The `?` key still
+ * propagates, because it closes the dialog.
  */
 function keep(event: KeyboardEvent): void {
   if (event.key !== "?") event.stopPropagation();

@@ -7,7 +7,7 @@ export interface EntryStatus {
   readonly isCommitted: boolean;
   /** Not on this member's disk yet. */
   readonly isUnwritten: boolean;
-  /** The leader has another entry there. */
+  /** The leader has a different entry at this index. */
   readonly isConflicting: boolean;
 }
 
@@ -22,7 +22,7 @@ export function entryStatusOf({ index, term }: TraceEntry, view: TracedReplica, 
   };
 }
 
-/** "k1=8", "k1=…8" for an append, "term 3" for the first entry of a term. */
+/** Formats an entry, such as "k1=8" for a put, "k1=…8" for an append, or "term 3" for a term's no-op entry. */
 export function textOfEntry({ kind, term, text }: TraceEntry): string {
   if (kind === "noop") return `term ${term}`;
   if (kind === "membership") return "members";

@@ -7,7 +7,7 @@ export interface MemberLabelProps {
   readonly name: string;
   readonly role: TraceRole | undefined;
   readonly term: number | undefined;
-  /** "follows t3": for narrow screens. */
+  /** Abbreviates the role for narrow screens, as in "follows t3". */
   readonly isShort?: boolean;
 }
 
@@ -23,7 +23,7 @@ export function MemberLabel({ name, role, term, isShort = false }: MemberLabelPr
   );
 }
 
-/** "leads term 3", "follower, term 3", "down". */
+/** Formats a role, such as "leads term 3", "follower, term 3" or "down". */
 function roleText(role: TraceRole | undefined, term: number | undefined): string {
   const inTerm = term === undefined ? "" : `, term ${term}`;
   switch (role) {

@@ -9,7 +9,7 @@ declare module "*?style" {
   export const style: string;
 }
 
-/** `import "./page.css"`: part of the page's own style sheet, which its HTML names. */
+/** `import "./page.css"` adds the file to the style sheet that the page's HTML links to. */
 declare module "*.css";
 
 /** The version of the package, filled in by scripts/build-site.ts. */

@@ -1,7 +1,7 @@
 // The colours of terms, and the theme's palette. Four colours rotate, so adjacent terms differ. The term's number is
 // always shown, too.
 
-/** For `data-colour`: 1 to 4, or 0 where no term is known, or none has begun. */
+/** Returns the `data-colour` value for a term: 1 to 4, or 0 for term 0 or an unknown term. */
 export function termColour(term: number | undefined): number {
   return term === undefined || term < 1 ? 0 : ((term - 1) % 4) + 1;
 }

@@ -12,7 +12,7 @@ export interface TopBarProps {
   readonly children?: ComponentChildren;
 }
 
-/** Members serve these pages below /ui/, and the cluster page first. */
+/** When a member serves these pages under /ui/, the cluster's web UI is the index page. */
 const OF_MEMBER: TopBarProps["places"] = /\/ui\/[^/]*$/.test(location.pathname) ? { cluster: "./" } : {};
 
 export function TopBar({ page, places: others, facts = [], children }: TopBarProps): JSX.Element {

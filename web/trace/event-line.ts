@@ -1,4 +1,4 @@
-// Events and messages in one line: for hints, steps, labels and screen readers.
+// One-line descriptions of events and messages, for tooltips, stepping, labels and screen readers.
 import {
   isRoutine,
   type Messages,
@@ -19,7 +19,7 @@ const LOST: Readonly<Record<string, string>> = {
   aimed: "lost: dropped by an injected fault",
 };
 
-/** "n3 → n1: RequestVote, last 52/5". */
+/** Describes an event, such as "n3 → n1: RequestVote, last 52/5". */
 export function lineOf(recording: Recording, number: number): Phrase {
   const event = recording.event(number);
   switch (event.type) {
@@ -104,7 +104,7 @@ export function isStep(recording: Recording, number: number): boolean {
       return row === undefined || recording.messages.isQuiet.values[row] === 0;
     }
     case "state":
-      // The runner traces its belief about the leader. That is no action of a replica, and may contradict the lanes.
+      // Skip the course runner's guesses about the leader. They are not replica actions, and may contradict the lanes.
       return !isRoutine(event) && (event.role === undefined || !recording.isInferred(event.replica));
     default:
       return !isRoutine(event);
@@ -120,7 +120,7 @@ export function isAbout(event: TraceEvent, name: string): boolean {
 /** Characters of a message's type that fit beside an arrow. */
 const LABEL_MAX = 24;
 
-/** A message's own type, and the yes or no of an answer: "RequestVoteResponse: yes". */
+/** Returns an arrow's label: the message type, plus the result for a response, as in "RequestVoteResponse: yes". */
 export function labelOf(recording: Recording, row: number): string {
   const send = recording.sendOf(row);
   if (send === undefined) return "";
@@ -130,7 +130,7 @@ export function labelOf(recording: Recording, row: number): string {
   return isYes === undefined || !isBetweenReplicas ? type : `${type}: ${isYes ? "yes" : "no"}`;
 }
 
-/** "K: 0003 returned v2, the last acknowledged value." */
+/** Describes a probe's result, such as "K: 0003 returned the last acknowledged value." */
 export function probeLine({ key, outcome, replica, value = "", acknowledged }: ProbeEvent): Phrase {
   if (outcome === "unanswered") return [{ code: key }, ": no response."];
   const returned = [{ code: key }, `: ${replica ?? "a replica"} returned `];

@@ -5,7 +5,7 @@ import { msAt, type TimeRange, type TimeScale } from "../shared/timeline/time-sc
 
 export interface Gestures {
   readonly begin: (pointer: PointerEvent) => void;
-  /** Whether the pointer is dragging. */
+  /** Handles pointer movement, and returns whether the pointer is dragging. */
   readonly move: (pointer: PointerEvent) => boolean;
   readonly end: (pointer: PointerEvent) => void;
   readonly cancel: (pointer: PointerEvent) => void;
@@ -26,7 +26,7 @@ interface Held {
   readonly grips: readonly { readonly id: number; readonly ms: number }[];
 }
 
-/** The wheel zooms. One pointer pans, two zoom; one that doesn't move clicks. */
+/** Dragging pans, the wheel or a pinch zooms, and a press without movement is a click. */
 export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects: GestureEffects): Gestures {
   const latest = useRef(effects);
   latest.current = effects;
@@ -58,7 +58,7 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
       const { scale, grips } = held.current;
       const [one, other] = grips.map(({ id, ms }) => ({ ms, x: pointers.current.get(id)?.x ?? 0 }));
       if (one === undefined) return false;
-      // The times under the fingers stay under them.
+      // Keep each pointer anchored to the time at which it was pressed.
       const isPinch = other !== undefined && Math.abs(other.x - one.x) > 20 && other.ms !== one.ms;
       const msPerPx = isPinch
         ? Math.abs((other.ms - one.ms) / (other.x - one.x))

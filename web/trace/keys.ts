@@ -20,7 +20,7 @@ export const KEYS: KeyList = [
   ["?", "show these shortcuts"],
 ];
 
-/** The keys that every page of the viewer has: larger type, the list of keys, and the search where there is one. */
+/** Handles the shortcuts common to all viewer pages: larger text, help, and search if available. */
 export function usePageKeys(search?: () => void): {
   readonly areKeysShown: boolean;
   readonly hideKeys: () => void;
@@ -78,7 +78,7 @@ export function useKeys(actions: KeyActions): void {
       const { walk, member, zoom, reset, clear, moveMember, explain } = latest.current;
       const goal = GOALS[key.toLowerCase()];
       const direction = shiftKey ? -1 : 1;
-      // A focused button keeps its own keys.
+      // Enter and Space must still activate a focused button or link.
       const isOnButton = target instanceof HTMLButtonElement || target instanceof HTMLAnchorElement;
       if (goal !== undefined) walk({ goal, direction });
       else if (key === "ArrowRight" || key === "ArrowLeft") {
@@ -101,7 +101,7 @@ export function useKeys(actions: KeyActions): void {
   }, []);
 }
 
-/** Whether a key belongs to the browser, or to the text that the user types. */
+/** Whether the key press is a browser shortcut or text input, and so must not trigger a page shortcut. */
 export function hasOtherUse({ ctrlKey, metaKey, altKey, target }: KeyboardEvent): boolean {
   return ctrlKey || metaKey || altKey || target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
 }

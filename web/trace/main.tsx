@@ -1,4 +1,4 @@
-// The page's entry.
+// The entry point of the trace viewer.
 import { render } from "preact";
 import { Page } from "./page.tsx";
 import { embeddedSource } from "./read/source.ts";

@@ -75,7 +75,7 @@ export function lanesOf(recording: Recording): readonly TraceNodeId[] {
   );
 }
 
-/** A replica as it is right after an event. */
+/** Shows a replica's role and term immediately after an event. */
 export function LaneLabel({
   recording,
   replica,

@@ -1,10 +1,10 @@
-// The moment that the page shows for an event, and its default question.
+// Determines which state the viewer shows for an event, and what it explains by default.
 import type { Question, Recording, RoleState } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 
 /**
- * The last of a member's events at the same time. The page shows the state after all of them. For the run event, that
- * includes every member's start.
+ * Returns the last of the consecutive events that share the member and timestamp of `event`. The page shows the state
+ * after all of them. For the initial "run" event, this includes the startup of every member.
  */
 export function momentEnd(recording: Recording, event: number): number {
   if (event < 1) return event;
@@ -20,7 +20,7 @@ export function momentEnd(recording: Recording, event: number): number {
   return last;
 }
 
-/** A replica's role and term right after an event: as it reported them, or else as its messages show them. */
+/** Returns a replica's role and term after an event, as reported by the replica or inferred from its messages. */
 export function roleStateAfter(
   recording: Recording,
   replica: TraceNodeId,
@@ -32,7 +32,7 @@ export function roleStateAfter(
   return { role, term };
 }
 
-/** The events with which a replica began to lead. */
+/** Returns the events at which a replica became the leader. */
 export function electionsOf(recording: Recording): ReadonlySet<number> {
   const events = recording.replicas.flatMap((replica) => {
     const changes = recording.isInferred(replica)
@@ -44,7 +44,7 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
   return new Set(events.map(({ event }) => event));
 }
 
-/** The question about a role that just changed; otherwise about the leader, a candidate, or any member. */
+/** Chooses what to explain: a role that just changed, or else the role of the leader, a candidate or any member. */
 export function defaultQuestion(recording: Recording, event: number): Question | undefined {
   if (event < 1) return undefined;
   const end = momentEnd(recording, event);

@@ -1,4 +1,4 @@
-// The page: opens traces that are dropped, chosen or named by its address, and shows their list or one of them.
+// The root component of the trace viewer. It shows either a list of traces or a single trace.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Recording } from "../../src/lab/explain/index.ts";
@@ -19,7 +19,7 @@ import { type Found, search } from "./search/search.ts";
 import { useReading } from "./use-reading.ts";
 import { Viewer } from "./viewer.tsx";
 
-/** Chosen files, and those that the address names: `?file=files/0/run.jsonl`. */
+/** Opens traces from drag and drop, the file picker, or the URL (`?file=files/0/run.jsonl`). */
 export function Page(): JSX.Element {
   const [sources, setSources] = useState<readonly Source[]>([]);
   const [chosen, setChosen] = useState(placeInAddress);
@@ -112,7 +112,7 @@ export function Page(): JSX.Element {
   );
 }
 
-/** `?run=3` is the third of several runs. */
+/** Returns the index of the run that the URL selects. `?run=3` selects the third run. */
 function placeInAddress(): number | undefined {
   const run = new URLSearchParams(location.search).get("run");
   return run === null ? undefined : Number(run) - 1;
@@ -208,7 +208,7 @@ function OpenRun({
   );
 }
 
-/** "seed 7", "5 members", "27.1 s", "12,037 messages", "3,412 heartbeats hidden". */
+/** Returns the summary items for the top bar, such as "seed 7", "5 members", "27.1 s" and "12,037 messages". */
 function topBarFacts(recording: Recording, source: Source): readonly string[] {
   const { replicas, memberships, endMs, messages } = recording;
   const quiet = messages.quietCount;

@@ -1,5 +1,5 @@
-// The scene at which a failed run opens: the steps that led to the failure, on one screen, with the time between them
-// cut out.
+// Builds the initial view of a failed run. It shows the steps that led to the failure on one screen, omitting the time
+// between them.
 import {
   type Cause,
   type Recording,
@@ -17,16 +17,16 @@ export interface Scene {
   /** The event at which the run went wrong. */
   readonly event: number;
   readonly highlights: ReadonlyMap<number, Highlight>;
-  /** The operations that can't be explained. */
+  /** The operations that are involved in the violation. */
   readonly broken: ReadonlySet<number>;
   /** The operations that the steps refer to. The others are hidden. */
   readonly operations: ReadonlySet<number>;
 }
 
-/** Steps that take at least this part of the time from the first to the last are shown without cuts. */
+/** If the steps cover at least this fraction of their overall time span, they are shown on one continuous axis. */
 const DENSE = 0.35;
 
-/** The scene for a course run's first cause, or else for the story of a broken rule. Undefined if there is neither. */
+/** Builds the scene for a course run's primary cause, or else for a violation. Undefined if there is neither. */
 export function sceneOf(recording: Recording, cause: Cause | undefined, story: Story | undefined): Scene | undefined {
   const steps = cause?.steps ?? story?.steps ?? [];
   const order = story?.order;
@@ -36,7 +36,7 @@ export function sceneOf(recording: Recording, cause: Cause | undefined, story: S
   const told = recording.violations.flatMap(({ violation }) => violation.operations ?? []);
   const misfits = new Set([...told, ...[order?.misfit, broken].flatMap((one) => one?.operation ?? [])]);
   const operations = new Set(steps.flatMap((step) => operationsOf(recording, step)));
-  // The order's own misfit is part of the story; the trace may report many more.
+  // Include the operation that cannot be linearized, but not the many others that the trace may report.
   if (order !== undefined) operations.add(order.misfit.operation);
   const highlights = new Map<number, Highlight>();
   for (const operation of operations) {
@@ -52,7 +52,7 @@ export function sceneOf(recording: Recording, cause: Cause | undefined, story: S
   return { panels: panelsOf(steps), event: broken.event, highlights, broken: misfits, operations };
 }
 
-/** A cause without steps shows the messages of its time. */
+/** Builds the scene for a cause without steps, which shows all messages in the cause's time range. */
 function plainScene(recording: Recording, { show: { from, to } }: Cause): Scene {
   const panels = [{ range: { from, to: Math.max(from + 1, Math.min(to, recording.endMs)) } }];
   return { panels, event: recording.eventAt(to), highlights: new Map(), broken: new Set(), operations: new Set() };
@@ -74,8 +74,8 @@ function operationsOf(recording: Recording, { event, messages = [], operation: o
 }
 
 /**
- * The messages between an operation's client and the members; in the course, without the redirects before the last
- * attempt.
+ * Returns the messages between an operation's client and the members. For a course run, only the last attempt is
+ * included, which omits earlier redirects.
  */
 function clientMessageRows(recording: Recording, operation: number): readonly number[] {
   const known = recording.operations.of(operation);
@@ -85,7 +85,7 @@ function clientMessageRows(recording: Recording, operation: number): readonly nu
   return steps.flatMap(({ messages = [] }) => messages);
 }
 
-/** The events that sent the requests and answers of a course's operation. */
+/** Returns the send events of an operation's requests and responses in a course run. */
 function sendsOf(attempts: TracedOperation["attempts"]): readonly number[] {
   return attempts.flatMap(({ event, answers }) => [event, ...answers.map((answer) => answer.event)]);
 }

@@ -1,6 +1,6 @@
-// Clauses as sentences.
+// Formats a message fragment as a sentence.
 
-/** "the file is empty" becomes "The file is empty.". A clause that is a sentence already stays as it is. */
+/** Capitalizes a clause, and adds a full stop unless it already has one. */
 export function sentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${clause.endsWith(".") ? "" : "."}`;
 }

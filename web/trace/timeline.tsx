@@ -102,7 +102,7 @@ function panelAt(panels: readonly PaintedPanel[], x: number): PaintedPanel | und
 }
 
 interface Hint {
-  /** The pointer's place, in px. */
+  /** The pointer's position, in px. */
   readonly x: number;
   readonly y: number;
   readonly text: string;

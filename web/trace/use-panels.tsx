@@ -1,13 +1,16 @@
-// The panels of a cause's steps that are on screen: all side by side, or one at a time where they would be too narrow
-// to read.
+// Chooses which step panels of a diagnosis to show: all side by side, or one at a time if they would be too narrow to
+// read.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Panel } from "./paint/timeline.ts";
 
-/** In px: room for a heading and an arrow's label. A timeline too narrow for four such panels shows only one. */
+/** The width in px that a heading and an arrow label need. A timeline too narrow for four panels shows only one. */
 const PANEL_WIDTH_MIN = 125;
 
-/** `tabs` chooses the panel; it is undefined while all fit into `width`. The panel of the mistake is shown first. */
+/**
+ * Returns the visible panels, and tabs for switching between them if they don't all fit into `width`. The panel with
+ * the violation is selected initially.
+ */
 export function usePanels(
   all: readonly Panel[],
   width: number,

@@ -12,7 +12,7 @@ export interface Reading {
   readonly stop: () => void;
 }
 
-/** Redraws during reading are at least REDRAW_MS apart, and at least REDRAW_SHARE times as long as one takes. */
+/** While loading, the pause between redraws is at least REDRAW_MS, and REDRAW_SHARE times the last redraw time. */
 const REDRAW_MS = 200;
 const REDRAW_SHARE = 5;
 

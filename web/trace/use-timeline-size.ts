@@ -8,7 +8,7 @@ const CLIENTS_LEAST = 90;
 
 export interface Needs {
   readonly members: number;
-  /** In px: the height that the clients should get, and the height to leave free below them. */
+  /** The desired height of the client area, and the space to leave below it, in px. */
   readonly clients: number;
   readonly below: number;
   readonly hasHeadings: boolean;

@@ -12,14 +12,14 @@ import type { Target } from "./timeline.tsx";
 import type { Reading } from "./use-reading.ts";
 
 export interface View {
-  /** Undefined: the whole run. */
+  /** The visible time range, or undefined for the whole run. */
   readonly range?: TimeRange;
   /** The cursor: right after this event. */
   readonly event?: number;
-  /** The question about the selection. By default, the page asks why the leader leads. */
+  /** What to explain about the selection. By default, the page explains how the leader was elected. */
   readonly question?: Question;
   readonly member?: TraceNodeId;
-  /** The row of the message that was clicked among the steps of a cause, which stay on screen. */
+  /** The row of the message selected in the diagnosis view. Selecting it doesn't leave that view. */
   readonly message?: number;
 }
 
@@ -28,7 +28,7 @@ export interface ViewActions {
   readonly walk: (walk: Walk) => void;
   readonly setRange: (range: TimeRange) => void;
   readonly pick: (target: Target) => void;
-  /** Asks about the moment that is shown. */
+  /** Requests an explanation at the current event. */
   readonly ask: (question: Question, member?: TraceNodeId) => void;
   /** Restores the initial view. */
   readonly reset: () => void;
@@ -39,7 +39,7 @@ export interface ViewOptions {
   /** The replicas that have a lane. */
   readonly members: readonly TraceNodeId[];
   readonly whole: TimeRange;
-  /** 1 for each event that the search finds; steps stop only there. */
+  /** Holds 1 for each event that matches the search. Stepping stops only at matches. */
   readonly found: Uint8Array | undefined;
   /** The event at which a failed run went wrong. The page opens there. */
   readonly cause: number | undefined;
@@ -117,7 +117,7 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
     },
   });
   useEffect(() => writeLink(view), [view]);
-  // A link that names only an event shows what is around it.
+  // If a link has an event but no range, zoom in on that event.
   useEffect(() => {
     if (progress.state !== "reading" && view.event !== undefined && view.range === undefined) goTo(event);
   }, [progress.state]);

@@ -41,7 +41,7 @@ export interface ViewerProps {
   readonly reading: Reading;
   readonly palette: Palette;
   readonly found: Found | undefined;
-  /** The controls that lead to other runs. */
+  /** The controls for switching to other runs. */
   readonly runs?: JSX.Element | undefined;
 }
 
@@ -91,7 +91,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   });
   const { panels, tabs } = usePanels(allPanels, width);
   const shownRange = view.range ?? (shownScene && rangeAcross(panels));
-  // Between cuts, operations that the story isn't about would only distract.
+  // With several panels, hide the operations that are unrelated to the failure.
   const onlyOperations = allPanels.length > 1 ? shownScene?.operations : undefined;
   const line = hasCursor ? lineOf(recording, event) : undefined;
   const logs = hasLogs(state) && (
@@ -229,7 +229,7 @@ function orderHeight(order: OrderSummary | undefined): number {
 
 const NONE: ReadonlySet<number> = new Set();
 
-/** The messages that answer a question. */
+/** Returns the messages to highlight for an explanation. */
 function highlightsOf(answer: Explanation | undefined): readonly (readonly [number, Highlight])[] {
   return (answer?.steps ?? []).flatMap(({ messages = [], isBroken = false }) =>
     messages.map((row) => [row, { isBroken }] as const),
@@ -241,13 +241,13 @@ function rangeAcross(panels: readonly Panel[]): TimeRange {
 }
 
 /**
- * The whole run, with a little room before its first event. While a trace is read, its end is guessed from the part of
- * the file that was read.
+ * Returns the time range of the whole run, with a small margin before the first event. While the trace is loading, the
+ * end is extrapolated from the fraction that has been read.
  */
 function wholeRunRange(recording: Recording, { state, part }: Progress): TimeRange {
   const end = Math.max(1, recording.endMs);
   const guessed = state !== "reading" || part === undefined || part < 0.02 ? end : end / part;
-  // The last probe is the last event: its mark needs room.
+  // Leave space for the marker of the last probe, which is at the very end.
   const to = probingOf(recording) === undefined ? guessed : guessed * 1.01;
   const first = recording.eventCount < 2 ? 0 : recording.event(2).at;
   return { from: Math.max(0, first - (to - first) * 0.05), to };

@@ -1,4 +1,4 @@
-// The whole run in a few pixels, with a frame around the part that the timeline shows.
+// A minimap of the whole run, with a frame around the range that the timeline shows.
 import type { JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
@@ -14,7 +14,7 @@ export interface WholeRunProps {
   readonly members: readonly TraceNodeId[];
   /** Changes when the recording has grown. */
   readonly eventCount: number;
-  /** Lanes that come from messages appear when the trace has been read. */
+  /** Whether loading has finished. Roles that are inferred from messages are available only then. */
   readonly isRead: boolean;
   readonly whole: TimeRange;
   /** Undefined if the whole run is shown. */

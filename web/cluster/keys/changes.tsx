@@ -6,7 +6,7 @@ import { type Change, changesBetween } from "./difference.ts";
 import { Escaped } from "./value.tsx";
 
 interface ChangesProps {
-  /** Undefined: the key did not exist. */
+  /** Undefined if the key did not exist. */
   readonly before: Bytes | undefined;
   readonly after: Bytes;
   /** The text for equal values. */

@@ -5,7 +5,7 @@ import { fieldsOf } from "./json.ts";
 
 /** A part of a difference: the old and the new content. An ellipsis stands for omitted text. */
 export interface Change {
-  /** The field of a JSON value; empty: the value itself. */
+  /** The path of a JSON field, or "" for the whole value. */
   readonly field: Bytes;
   readonly before?: Bytes;
   readonly after?: Bytes;
@@ -16,7 +16,10 @@ const CONTEXT = 4;
 const CHANGES_MAX = 6;
 const ELLIPSIS = bytesOf("…");
 
-/** The differences between two values; `before` is undefined for the first one. Empty only if all bytes are equal. */
+/**
+ * Returns the differences between two values, which are empty only if the values are identical. `before` is undefined
+ * for a key's first version.
+ */
 export function changesBetween(before: Bytes | undefined, after: Bytes): readonly Change[] {
   if (before === after) return [];
   const [old, fresh] = [before === undefined ? new Map() : fieldsOf(before), fieldsOf(after)];

@@ -1,12 +1,15 @@
-// A value as the text of an editor, and back. A textarea turns every CR and CRLF into LF, and holds only Unicode.
+// Converts values to and from editable text without loss. A textarea normalizes CR and CRLF to LF, and cannot hold
+// arbitrary bytes.
 import { type Bytes, bytesOf, textOf } from "../bytes.ts";
 import { escaped, unescaped } from "./escapes.ts";
 
-/** "crlf": every line of the value ends with CRLF, and so do new ones. "escaped": see escapes.ts. */
+/**
+ * How a value is represented in the editor. With "crlf", every line is saved with CRLF. For "escaped", see escapes.ts.
+ */
 export type Notation = "plain" | "crlf" | "escaped";
 
 export interface Draft {
-  /** Has no CR. */
+  /** Never contains a carriage return. */
   readonly text: string;
   readonly notation: Notation;
 }
@@ -14,7 +17,7 @@ export interface Draft {
 /** Invariant: `bytesOfDraft(draftOf(value)) === value`. */
 export function draftOf(value: Bytes): Draft {
   const text = textOf(value);
-  // An invisible byte order mark could be deleted, or typed in front of, unnoticed.
+  // Escape a byte order mark, because the user could otherwise delete it or type before it without noticing.
   if (text !== undefined && !text.includes("\ufeff")) {
     if (!text.includes("\r")) return { text, notation: "plain" };
     if (!/\r(?!\n)|(?<!\r)\n/.test(text)) return { text: text.replaceAll("\r\n", "\n"), notation: "crlf" };

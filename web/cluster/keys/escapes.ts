@@ -1,4 +1,4 @@
-// A notation for any bytes that hides none of them: `bin/tenant/\x00\x01`. Visible UTF-8 stays as it is.
+// Escapes arbitrary bytes for display, as in `bin/tenant/\x00\x01`. Visible UTF-8 characters are unchanged.
 import { arrayOf, type Bytes, bytesOf } from "../bytes.ts";
 
 /** A run of visible text, or the escapes for a run of other bytes. */
@@ -7,10 +7,10 @@ export interface Piece {
   readonly isEscape: boolean;
 }
 
-/** "lines": line feeds and tabs are layout, and stay. */
+/** With "lines", line feeds and tabs are not escaped. */
 export type Layout = "line" | "lines";
 
-/** Well-formed sequences (Unicode, table 3-7), or else one byte. */
+/** Matches a well-formed UTF-8 sequence (Unicode, table 3-7), or else a single byte. */
 const CHARACTER =
   /([ -~]+|[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf])|./gs;
 /** Controls, format characters such as the byte order mark, and all spaces but U+0020. */
@@ -51,8 +51,7 @@ export function unescaped(text: string): Bytes {
 }
 
 /**
- * A key as the page shows and accepts it. Different keys have different names, also if they differ in a space at an
- * end.
+ * Formats a key for display and input. A leading or trailing space is escaped, so that distinct keys look different.
  */
 export function nameOf(key: Bytes): string {
   return escaped(key, "line").replace(/^ | $/g, "\\x20");

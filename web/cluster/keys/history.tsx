@@ -26,7 +26,7 @@ interface HistoryProps {
   readonly isWritable: boolean;
 }
 
-/** Follows the key as long as it is shown. */
+/** Watches the key's history while the component is mounted. */
 function useHistory(calls: MemberCalls, key: Bytes) {
   const [history, setHistory] = useState<KeyHistory>();
   const [problem, setProblem] = useState("");
@@ -57,7 +57,7 @@ function useHistory(calls: MemberCalls, key: Bytes) {
 
 export function History({ calls, selected, select, isWritable }: HistoryProps): JSX.Element {
   const { history, problem } = useHistory(calls, selected);
-  /** The revision that is shown; undefined: always the newest. */
+  /** The selected revision, or undefined to follow the latest one. */
   const [chosen, choose] = useState<number>();
   const [chosenForm, setForm] = useState<string>();
   const [act, setAct] = useState<"edit" | "delete">();

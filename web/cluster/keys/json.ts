@@ -1,14 +1,14 @@
-// JSON as it was written. JSON.parse would round numbers, drop duplicate names and reorder numeric ones, so these
-// functions work on tokens.
+// Token-based JSON formatting that preserves the original text. JSON.parse would round numbers, drop duplicate names
+// and reorder numeric names.
 import { type Bytes, textOf } from "../bytes.ts";
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^ \t\r\n{}[\],:]+/g;
-/** Indentation grows with the square of the depth. */
+/** Nesting is limited because the total indentation grows quadratically with the depth. */
 const DEPTH_MAX = 32;
 
 /**
- * An object or array with one member per line. Only white space between tokens changes. Undefined: it is neither, or
- * too deep.
+ * Pretty-prints a JSON object or array, changing only the white space between tokens. Returns undefined for other
+ * values, or if the nesting is too deep.
  */
 export function indentedJson(value: Bytes): Bytes | undefined {
   const tokens = tokenize(value);
@@ -25,8 +25,8 @@ export function indentedJson(value: Bytes): Bytes | undefined {
 }
 
 /**
- * The leaves of an object by their dotted paths. Arrays are leaves. Undefined: it is no object, is too deep, or has a
- * path twice.
+ * Flattens a JSON object into a map from dotted paths to values, treating arrays as leaves. Returns undefined if the
+ * value is not an object, is nested too deeply, or has a duplicate path.
  */
 export function fieldsOf(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
   const tokens = tokenize(value);

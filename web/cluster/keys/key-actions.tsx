@@ -22,15 +22,15 @@ const NOTES: Readonly<Record<Notation, string>> = {
 interface ActProps {
   readonly calls: MemberCalls;
   readonly name: Bytes;
-  /** Undefined: the key doesn't exist. */
+  /** Undefined if the key doesn't exist. */
   readonly current: KeyValue | undefined;
   readonly close: () => void;
 }
 
-/** `from`: the value that the editor begins with. */
+/** The dialog for editing a value. `from` is the editor's initial content. */
 export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: () => void }): JSX.Element {
   const { calls, name, current, from, close, saved } = props;
-  // The version that the user has seen: a concurrent change must not be lost.
+  // Remember the version that the user saw, so that saving cannot overwrite a concurrent change.
   const [seen] = useState(current);
   const [draft, setDraft] = useState(() => draftOf(from));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);

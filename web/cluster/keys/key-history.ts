@@ -10,9 +10,9 @@ import {
 } from "../member-calls.ts";
 
 export interface Version {
-  /** Its mod revision. */
+  /** The mod revision of this version. */
   readonly revision: number;
-  /** Undefined: the key was deleted. */
+  /** Undefined if the key was deleted at this revision. */
   readonly kv: KeyValue | undefined;
 }
 

@@ -1,4 +1,4 @@
-// Keys as a tree, read a hundred rows at a time: a group of a million keys costs no more than a count.
+// Presents keys as a tree, loaded 100 rows at a time. A large collapsed group needs only a count request.
 import { type Bytes, endOf } from "../bytes.ts";
 import { CallError, type KeyValue } from "../member-calls.ts";
 import type { KeyReader } from "./rights.ts";
@@ -9,13 +9,13 @@ const SLASH = "/";
 
 export type Row =
   | { readonly type: "group"; readonly prefix: Bytes; readonly count: number }
-  /** Without a value if the values here are too large to list. */
+  /** `kv` is undefined if the values are too large to load for the list. */
   | { readonly type: "key"; readonly key: Bytes; readonly kv: KeyValue | undefined };
 
 /** The rows below a prefix, as far as they have been read. */
 export interface Level {
   readonly rows: readonly Row[];
-  /** All keys below the prefix. */
+  /** The total number of keys with the prefix. */
   readonly count: number;
   readonly revision: number;
   /** The key at which the next page starts; undefined after the last page. */
@@ -59,7 +59,7 @@ interface Grouped {
   readonly next: Bytes;
 }
 
-/** The rows for consecutive keys. The last group may extend beyond them; then it is counted and skipped. */
+/** Groups a page of keys into rows. If the last group may continue beyond the page, it is counted and skipped. */
 async function groupsOf(
   calls: KeyReader,
   { kvs }: { readonly kvs: readonly KeyValue[] },
@@ -97,7 +97,7 @@ async function groupsOf(
   return { rows, passed, next: isOpen ? endOf(last?.prefix ?? "") : `${lastKey}\0` };
 }
 
-/** Reads the values of keys in order. Between them there may be others, so keys are read in runs. */
+/** Loads the values of sorted keys with one range request, and then individually for any keys that it missed. */
 async function withValues(calls: KeyReader, kvs: readonly KeyValue[]): Promise<(Row & { type: "key" })[]> {
   const [first, last] = [kvs[0], kvs.at(-1)];
   if (first === undefined || last === undefined) return [];

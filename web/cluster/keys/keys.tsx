@@ -14,7 +14,7 @@ import { NewKey } from "./new-key.tsx";
 import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
 import { KeyName, Value } from "./value.tsx";
 
-/** A busy cluster has a new revision each millisecond. */
+/** The minimum interval between reloads. A busy cluster creates a new revision every millisecond. */
 const REFRESH_MS = 2000;
 
 interface KeysProps {
@@ -25,9 +25,9 @@ interface KeysProps {
   readonly mayCreate: boolean;
   readonly selected: Bytes | undefined;
   readonly select: (key: Bytes | undefined) => void;
-  /** Undefined: not known. */
+  /** Undefined while the leases are unavailable. */
   readonly leases: Leases | undefined;
-  /** Receives the leases of the listed keys. */
+  /** An output parameter that is set to the lease IDs of the listed keys. */
   readonly timed: { current: readonly string[] };
   readonly now: number;
   /** A prefix, with escapes. */
@@ -38,13 +38,13 @@ interface KeysProps {
 /** The levels that are open, by their prefixes. */
 type Levels = ReadonlyMap<Bytes, Level | CallError>;
 
-/** Reads the open levels, and again when there is a new revision. */
+/** Loads the expanded levels of the tree, and reloads them when the revision changes. */
 function useLevels(calls: KeyReader, root: Bytes, revision: number) {
   const [levels, setLevels] = useState<Levels>(new Map());
   /** The number of rows to load for each open level. */
   const wanted = useRef(new Map<Bytes, number>());
   const state = useRef({ readAt: Number.NEGATIVE_INFINITY, readRevision: -1, timer: 0, isOpened: false });
-  /** Reads are numbered, because a slow one can end after a later one. `shown` has the number of each level's rows. */
+  /** Reads are numbered so that out-of-order responses can be dropped. `shown` holds each level's displayed read. */
   const reads = useRef({ begun: 0, shown: new Map<Bytes, number>() }).current;
   const read = async (prefix: Bytes): Promise<void> => {
     const number = ++reads.begun;
@@ -75,7 +75,7 @@ function useLevels(calls: KeyReader, root: Bytes, revision: number) {
     );
     return () => clearTimeout(timer);
   }, [root]);
-  // The initial view shows more than a list of groups.
+  // Expand some groups initially, so that the first view includes keys.
   const top = levels.get("");
   useEffect(() => {
     if (state.current.isOpened || top === undefined || top instanceof CallError) return;
@@ -300,7 +300,7 @@ function KeyRow({
   select,
 }: RowPlace & {
   readonly row: Row & { type: "key" };
-  /** The time left of its lease, if it has one. */
+  /** The remaining TTL of the key's lease, or "" if it has none. */
   readonly left: string;
   readonly isSelected: boolean;
   readonly select: (key: Bytes) => void;

@@ -17,7 +17,7 @@ import { beginningOf, nameOf } from "./escapes.ts";
 import { KeyName, Value } from "./value.tsx";
 
 const SHOWN_MAX = 60;
-/** A busy cluster changes more often than anyone can read. */
+/** Updates are batched, because a busy cluster changes faster than the user can read. */
 const SHOW_EVERY_MS = 250;
 
 interface LiveProps {
@@ -83,7 +83,7 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
   );
 }
 
-/** The last changes, newest first, while there is a prefix. */
+/** Watches a prefix, and returns the latest changes, newest first. An undefined prefix stops the watch. */
 function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
   const [seen, setSeen] = useState<{ events: readonly Happened[]; total: number }>({ events: [], total: 0 });
   const [problem, setProblem] = useState("");

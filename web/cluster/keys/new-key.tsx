@@ -1,4 +1,4 @@
-// Creates a key, if there is none of that name.
+// The dialog that creates a key if it doesn't already exist.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";

@@ -6,10 +6,10 @@ import type { KeyValue, MemberCalls, RangeAnswer, RangeQuestion } from "../membe
 
 export type KeyReader = Pick<MemberCalls, "range">;
 
-/** In a span, the end of all keys. A request has "\0" for it. */
+/** The upper bound of an unbounded key span. Range requests use "\0" instead. */
 const END_OF_KEYS = "\uffff";
 
-/** A change compares the key's revision first, so it needs both permissions. */
+/** Changing a key requires read and write permission, because the write first compares the key's revision. */
 export function mayChange({ isRoot, read, write }: Rights, key: Bytes): boolean {
   const span = { from: key, end: `${key}\0` };
   return isRoot || (covers(read, span) && covers(write, span));
@@ -23,7 +23,10 @@ export function mayReadPrefix({ isRoot, read }: Rights, prefix: Bytes): boolean 
   return isRoot || covers(read, spanOf(prefix, endOf(prefix)));
 }
 
-/** Reads the permitted parts of each range. The member refuses a whole range if one possible key in it is forbidden. */
+/**
+ * Returns a reader that requests only the permitted parts of each range. The member would reject a range that is even
+ * partly forbidden.
+ */
 export function permittedKeys(calls: KeyReader, { isRoot, read }: Rights): KeyReader {
   if (isRoot) return calls;
   const range = async (question: RangeQuestion): Promise<RangeAnswer> => {
@@ -43,7 +46,7 @@ export function permittedKeys(calls: KeyReader, { isRoot, read }: Rights): KeyRe
   return { range };
 }
 
-/** No key is empty, so "\0" is the first one. */
+/** Converts a request range to a span. Keys cannot be empty, so "\0" is the smallest key. */
 function spanOf(from: Bytes, to: Bytes): KeySpan {
   return { from: from === "" ? "\0" : from, end: to === "\0" ? END_OF_KEYS : to };
 }

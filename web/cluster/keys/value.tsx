@@ -19,7 +19,7 @@ export function Escaped({ bytes, layout = "line" }: { readonly bytes: Bytes; rea
   );
 }
 
-/** A value on one line: text as it is, everything else as bytes. */
+/** Shows a value on one line, as text if possible and in hexadecimal otherwise. */
 export function Value({ bytes }: { readonly bytes: Bytes }): JSX.Element {
   if (bytes === "") return <span class="quiet">empty</span>;
   const shown = beginningOf(bytes, LINE_BYTES_MAX);

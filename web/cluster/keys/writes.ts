@@ -1,16 +1,16 @@
-// Changes of keys. Each is made only if the key is still as the page has shown it.
+// Conditional writes, which succeed only if the key has not changed since the page displayed it.
 import { type Bytes, toBase64 } from "../bytes.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 
 export interface Write {
   readonly key: Bytes;
-  /** Undefined: delete it. */
+  /** The new value, or undefined to delete the key. */
   readonly value: Bytes | undefined;
-  /** The mod revision of the replaced value; 0: the key doesn't exist. */
+  /** The expected mod revision, or 0 if the key must not exist. */
   readonly seenRevision: number;
 }
 
-/** An existing key keeps its lease. Rejects with CallError if the key has changed since. */
+/** Writes or deletes a key. An updated key keeps its lease. Rejects with CallError on a conflict. */
 export async function writeKey(calls: MemberCalls, { key, value, seenRevision }: Write): Promise<void> {
   const name = toBase64(key);
   const write =

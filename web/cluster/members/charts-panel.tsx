@@ -1,4 +1,4 @@
-// The charts' canvas, and the moment at which their values are read.
+// The canvas for the charts, with a cursor for inspecting the values at a point in time.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
@@ -10,7 +10,7 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
   const canvas = useRef<HTMLCanvasElement>(null);
   const [palette, setPalette] = useState(readPalette);
   const [width, setWidth] = useState(0);
-  /** How long ago, so that the cursor stays with what it points to. */
+  /** The cursor's time on the page's clock, so that the cursor stays on the same data as the chart scrolls. */
   const [cursor, setCursor] = useState<number>();
   useEffect(() => onThemeChange(() => setPalette(readPalette())), []);
   useEffect(() => {

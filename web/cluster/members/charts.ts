@@ -9,13 +9,13 @@ import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
 import { ago, count, counted, duration, short } from "../numbers.ts";
 import { lanesOf, type Pause, pausesOf } from "./lanes.ts";
 
-/** The windows to choose from, with their numbers of bins. A young cluster would fill only the edge of five minutes. */
+/** The available time windows and their bin counts. Shorter windows let a recently started cluster fill the chart. */
 const WINDOWS = [
   { windowMs: 60_000, parts: 60 },
   { windowMs: 120_000, parts: 60 },
   { windowMs: WINDOW_MS, parts: 120 },
 ] as const;
-/** The newest second is not complete on all members yet. */
+/** The current values are read this far in the past, because not all members have reported the latest second. */
 const SETTLED_MS = 1500;
 
 /** A bin of the window; values are undefined where there is no data, or no request. */
@@ -32,7 +32,7 @@ export interface Bins {
   readonly bins: readonly Bin[];
 }
 
-/** The requests of all members together, by time. */
+/** Aggregates the requests of all members into time bins. */
 export function binsOf(state: ClusterState, now: number): Bins {
   const starts = state.members.flatMap(({ id }) => state.runsOf(id)[0]?.standings[0]?.at ?? []);
   const ageMs = now - Math.min(now, ...starts);
@@ -84,7 +84,7 @@ export interface ChartView extends Bins {
   readonly height: number;
   /** The size of a rem in px; text scales with it. */
   readonly rem: number;
-  /** A moment to read the values at. */
+  /** The time at which to show the values, or undefined for the latest values. */
   readonly cursor: number | undefined;
 }
 
@@ -98,7 +98,7 @@ export function momentAt(view: ChartView, x: number): number {
   return msAt({ from: view.now - view.windowMs, to: view.now, ...columns(view) }, x);
 }
 
-/** Heights in rem, of a lane, a chart and the axis. */
+/** The heights of a lane, a chart and the gap above a chart, in rem. */
 const LANE = 0.95;
 const CHART = 3.1;
 const GAP = 0.9;
@@ -122,7 +122,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
 
   paintMembers(context, palette, { ...view, lanes, scale });
   const taken: Taken[] = [];
-  // The last one first: its label matters most if not all fit.
+  // Paint the most recent gap first, so that its label takes priority if labels overlap.
   for (const pause of pauses.toReversed())
     taken.push(...paintPause(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
   const write = (
@@ -211,7 +211,7 @@ function axisLabels(
 
 type Lanes = ReadonlyMap<string, readonly Span[]>;
 
-/** A recording of the members' roles, for the painter of the trace viewer. */
+/** Converts the members' roles to a Recording, so that the trace viewer's `paintLanes` can draw them. */
 function recordingOf(state: ClusterState, { lanes, scale }: { lanes: Lanes; scale: TimeScale }): Recording {
   const recording = new Recording();
   recording.add({
@@ -284,7 +284,7 @@ interface Taken {
   readonly to: number;
 }
 
-/** Returns the extent of its label. */
+/** Paints a period without a leader. Returns the extent of its label, if one was drawn. */
 function paintPause(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -355,7 +355,7 @@ function paintLine(
   context.stroke();
 }
 
-/** The peak is the only number inside a chart. */
+/** Labels the peak value of a chart. */
 function paintPeak(
   context: CanvasRenderingContext2D,
   chart: {
@@ -372,7 +372,7 @@ function paintPeak(
   const { series, yOf, scale, isLog, size, peak, write, taken } = chart;
   const values = series.map((one) => one.values).find((all) => all.includes(peak)) ?? [];
   const bin = values.indexOf(peak);
-  // At the end of the chart, the current value already shows it.
+  // Omit the label near the right edge, where the current value is already shown.
   if (bin < 0 || bin > values.length * 0.9) return;
   const text = isLog ? duration(peak) : count(Math.round(peak));
   context.font = font({ size });

@@ -3,9 +3,10 @@
 import type { RoleChange } from "../../../src/server/ui/status.ts";
 import type { ClusterState, Span } from "../cluster-state.ts";
 
+/** A link that connects this soon after startup is an initial connection, not the end of an outage. */
 const FINDING_MS = 3000;
 
-/** The spans of each member up to now, in order of time, by the member's id. Before the first one nothing is known. */
+/** Returns each member's role history in chronological order, keyed by member ID. */
 export function lanesOf(state: ClusterState, now: number): ReadonlyMap<string, readonly Span[]> {
   // A member without a name was added, and has never started.
   const started = state.members.filter(({ name }) => name !== "");
@@ -69,10 +70,10 @@ function seenByOthers(state: ClusterState, id: string, { from, to }: { from: num
 export interface Pause {
   readonly from: number;
   readonly to: number;
-  /** The leaders before and after; undefined: none yet. */
+  /** The previous and the next leader. `after` is undefined while there is still no leader. */
   readonly before: string | undefined;
   readonly after: string | undefined;
-  /** The term that ended it. */
+  /** The next leader's term. */
   readonly term: number | undefined;
 }
 
@@ -88,7 +89,7 @@ function removedLeaders(state: ClusterState, lanes: ReadonlyMap<string, unknown>
   );
 }
 
-/** The changes of leadership, each with the time between the leaders, which may be none. */
+/** Returns each leader change with its leaderless interval, which may have zero length. */
 export function pausesOf(state: ClusterState, now: number): readonly Pause[] {
   const lanes = lanesOf(state, now);
   const ofMembers = [...lanes].flatMap(([id, spans]) =>

@@ -135,7 +135,7 @@ function silenceText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState,
   return `${seen} The member catches up automatically when it reconnects.`;
 }
 
-/** The last minute. Without a write, nothing is synced. */
+/** A sparkline of the last minute's sync latencies. Seconds without a sync are drawn as zero. */
 function Spark({ values }: { readonly values: readonly (number | undefined)[] }): JSX.Element {
   const peak = Math.max(5, ...values.map((value = 0) => value));
   const first = SPARK_SECONDS - values.length;

@@ -1,4 +1,5 @@
-// "Break it": plants a famous bug, plays a run in which it does harm, and switches to the same run without it.
+// The "Break it" panel. It injects a well-known Raft bug, plays a run in which the bug causes a visible failure, and
+// can switch to the same run without the bug.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { relativeTime } from "../panels/relative-time.ts";
@@ -56,7 +57,7 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
   );
 }
 
-/** `isScripted`: the visitor has changed nothing, so the steps still match the run. */
+/** Shows one demonstration. `isScripted` is true while the run is unmodified, so that its captions still apply. */
 function Run({
   playground,
   close,

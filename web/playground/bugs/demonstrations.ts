@@ -1,4 +1,5 @@
-// The runs of "Break it": five nodes of the Raft core, and the few faults that turn a planted bug into harm.
+// The scripted runs of the "Break it" panel. Each runs five Raft nodes with just the faults that are needed to expose
+// an injected bug.
 import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index.ts";
 import { actsFrom } from "../acts.ts";
 import { keyOf, type Plan } from "../plan.ts";
@@ -6,11 +7,11 @@ import { keyOf, type Plan } from "../plan.ts";
 export interface Demonstration {
   /** See planted-bugs.ts. */
   readonly bug: string;
-  /** The harm that it ends in, for the list of bugs. */
+  /** The resulting failure, as shown in the list of bugs. */
   readonly harm: string;
-  /** Without the bug. The run with it differs in nothing else. */
+  /** The plan without the bug. Enabling the bug is the only difference between the two runs. */
   readonly plan: Plan;
-  /** The beginning, which both runs share. */
+  /** The initial steps, which both runs share. */
   readonly steps: readonly Step[];
   /** Each run is shown up to its last step. */
   readonly withBug: readonly Step[];
@@ -22,7 +23,7 @@ export type Step = readonly [at: number, text: string];
 
 const NODES = ["n1", "n2", "n3", "n4", "n5"];
 
-/** Only n3 hears both n1 and n5. */
+/** A partition in which only n3 can reach both n1 and n5. */
 const BRIDGE = "cut:n1-n4@0 cut:n1-n5@0 cut:n2-n4@0 cut:n2-n5@0";
 
 export const demonstrations: readonly Demonstration[] = [
@@ -130,8 +131,8 @@ export function endOf(shown: Demonstration, hasBug: boolean): number {
 }
 
 /**
- * A message carries one entry, so that each can be followed. A node protects its leader for only 100 ms, which keeps
- * the runs short.
+ * Builds a demonstration's plan. Each message carries one entry, so that entries are easy to follow. The leader lease
+ * lasts only 100 ms, which keeps the runs short.
  */
 function planOf(acts: string, timeouts?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
   const { raft, network, process, clients } = defaultSettings;

@@ -1,5 +1,4 @@
-// Harm that a user of the cluster would notice, found in the trace alone: two leaders in a term, a lost write, a stale
-// read.
+// Detects user-visible failures ("harms") in a trace: two leaders in one term, lost writes and stale reads.
 import {
   code,
   type Phrase,
@@ -14,9 +13,9 @@ import { listOf } from "../acts.ts";
 import { memberAsked } from "../stage/requests.ts";
 
 export type Harm = {
-  /** The first event that shows it. */
+  /** The first event at which the failure is visible. */
   readonly event: number;
-  /** "Lost write". */
+  /** A short label, such as "Lost write". */
   readonly name: string;
   readonly title: Phrase;
   readonly detail: Phrase;
@@ -38,7 +37,7 @@ export type Harm = {
   | { readonly kind: "stale-read"; readonly operation: TracedOperation; readonly member: string | undefined }
 );
 
-/** Finds all harm in a run, in order of time. */
+/** Returns all user-visible failures in a run, in chronological order. */
 export function harmsOf(recording: Recording): readonly Harm[] {
   return [...twoLeaders(recording), ...lostWrites(recording), ...staleReads(recording)].toSorted(
     (one, other) => one.event - other.event,
@@ -61,7 +60,7 @@ function twoLeaders(recording: Recording): readonly Harm[] {
   });
 }
 
-/** The candidate itself, and the members that had sent it their vote by an event. */
+/** Returns the candidate and the members that granted it their vote before `event`. */
 function votersFor(
   recording: Recording,
   { leader, term, event }: { readonly leader: string; readonly term: number; readonly event: number },
@@ -76,8 +75,8 @@ function votersFor(
 }
 
 /**
- * An acknowledged write is lost when a member commits another entry at its index. One that is in the log twice is not
- * judged.
+ * Finds acknowledged writes at whose index a leader has committed a different entry. Writes that appear in the log more
+ * than once are not checked.
  */
 function lostWrites(recording: Recording): readonly Harm[] {
   const { entries, operations } = recording;
@@ -110,7 +109,7 @@ function lostWrites(recording: Recording): readonly Harm[] {
 /** A read is stale when a put was acknowledged before it began, and the value read is older than that put. */
 function staleReads(recording: Recording): readonly Harm[] {
   const byKey = Map.groupBy(recording.operations.all, ({ invoked }) => invoked.key);
-  // With other operations, the origin of a value is not certain.
+  // Check only keys that use just put and get, because other operations make a value's origin ambiguous.
   const plain = [...byKey.values()].filter((all) => all.every(({ invoked }) => /^(put|get)$/.test(invoked.name)));
   return plain.flatMap((all) => {
     const puts = all.filter(({ invoked }) => invoked.name === "put");
@@ -139,7 +138,7 @@ function precedes(
   return returned?.outcome === "ok" && returnedEvent < other.event;
 }
 
-/** "k0=fig". */
+/** Formats a write, such as "k0=fig". */
 export function writeText({ invoked }: TracedOperation): string {
   return requestText(invoked).replace(/^put /, "");
 }

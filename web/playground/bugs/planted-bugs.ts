@@ -1,5 +1,5 @@
-// Famous bugs that the page can switch on. The shipped sources have no such switches: scripts/build-site.ts patches
-// them into the worker's bundle, and fails if a text isn't found.
+// Well-known Raft bugs that the playground can inject. The production sources don't contain them: scripts/build-site.ts
+// patches them into the worker's bundle, and fails if a patch doesn't apply.
 
 /** A patch of the source that is inactive until its bug is switched on. */
 interface Switch {
@@ -12,7 +12,7 @@ interface Switch {
 
 interface PlantedBug {
   readonly name: string;
-  /** The mistake, as the page describes it. */
+  /** The description shown on the page. */
   readonly title: string;
   /** The section of the paper that forbids it. */
   readonly rule: string;
@@ -30,7 +30,8 @@ const oneVoteAsserted = {
 };
 
 /**
- * With a bug switched on, the oracles report a broken rule instead of throwing it, so that the run goes on to the harm.
+ * With a bug enabled, invariant violations are reported instead of thrown, so that the run continues until the
+ * user-visible failure occurs.
  */
 const toleratedRules: readonly Switch[] = [
   {
@@ -44,7 +45,7 @@ const toleratedRules: readonly Switch[] = [
     replace: "else if (!globalThis.plantedBug && entry.stateHash !== stateHash) {",
   },
   {
-    // A node warns of a second leader in its term, and goes on.
+    // Let a node continue after it warns about a second leader in its term.
     file: "src/lab/simulator/core/core-replica.ts",
     find: "throw new AssertionError(line);",
     replace: "if (!globalThis.plantedBug) throw new AssertionError(line);",

@@ -27,7 +27,7 @@ export function LessonHeadline({ run, notice }: LessonProps & { readonly notice:
   );
 }
 
-/** Not in the panel: there, a click on it could hit an answer that has just appeared. */
+/** This button is outside the panel, where a late click could hit an answer that has just appeared. */
 function SkipOrReplay({ run }: LessonProps): JSX.Element | null {
   const { phase, question } = run;
   if (phase === "left" || (phase === "question" && question.story.length === 0)) return null;

@@ -155,7 +155,7 @@ export class LessonRun implements Guide {
     LessonRun.begin(this.#playground, lesson);
   }
 
-  /** Leaves the displayed run to the visitor. */
+  /** Ends the lesson, and lets the user explore the displayed run. */
   end(): void {
     this.#playground.follow(undefined);
   }

@@ -4,7 +4,7 @@ import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index
 import { type Plan, scenarioFor } from "../plan.ts";
 
 export interface Lesson {
-  /** In the address: "#lesson=split-vote". */
+  /** Identifies the lesson in the URL, as in "#lesson=split-vote". */
   readonly name: string;
   /** Shown beside the questions, so it names the situation and not the outcome. */
   readonly title: string;
@@ -14,7 +14,7 @@ export interface Lesson {
 
 /** Times are virtual ms, in this order: the story's captions, `at`, `until`. */
 export interface LessonQuestion {
-  /** The run plays through these up to the question. */
+  /** The captions shown while the run plays up to the question. */
   readonly story: readonly Caption[];
   /** The run stops here until the visitor answers. */
   readonly at: number;

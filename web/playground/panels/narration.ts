@@ -1,4 +1,5 @@
-// The headline of a moment. Harm takes precedence over a broken rule, and that over the current events.
+// Chooses the headline for the displayed time. A user-visible failure takes precedence over an invariant violation,
+// which takes precedence over ordinary events.
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
 import { demonstrationOf, stepsOf } from "../bugs/demonstrations.ts";
@@ -11,18 +12,18 @@ import type { Moment } from "../stage/moment.ts";
 export interface Narration {
   /** Undefined before the run has begun. */
   readonly headline: Headline | undefined;
-  /** "Lost write", "Rule broken: fresh reads": from the first broken rule on. */
+  /** A label such as "Lost write" or "Rule broken: fresh reads", shown from the first violation onwards. */
   readonly badge: string | undefined;
-  /** The story of the broken rule, while that is the headline. */
+  /** The explanation of the violation, while the violation is the headline. */
   readonly broken: Story | undefined;
-  /** The harm that has been done by this moment. */
+  /** The user-visible failures up to the displayed time. */
   readonly harms: readonly Harm[];
 }
 
 export function useNarration({ recording, plan, violation: ending }: Playground, { event, at }: Moment): Narration {
   const [first] = recording.violations;
   const isBroken = first !== undefined && first.event <= event;
-  // Harm is never done without a broken rule.
+  // Every user-visible failure implies an invariant violation, so skip the search until there is one.
   const found = useMemo(
     () => (isBroken ? { story: violationStory(recording), harms: harmsOf(recording) } : undefined),
     [recording, recording.eventCount, isBroken],
@@ -40,8 +41,8 @@ export function useNarration({ recording, plan, violation: ending }: Playground,
 }
 
 /**
- * The usual second line says what correct Raft does next, which is untrue of a planted bug. A prepared run names its
- * current step instead.
+ * Replaces the headline's second line with the current caption in a demonstration, and otherwise omits it if a bug is
+ * injected. The default line describes what correct Raft does next, which may then be wrong.
  */
 function withStep(said: Headline, plan: Plan, at: number): Headline {
   const hasBug = plan.bug !== undefined;

@@ -41,7 +41,7 @@ export function SidePanel({
   readonly moment: Moment;
   readonly selection: Selection | undefined;
   readonly files: RunFiles;
-  /** The story of the broken rule, while that is displayed. */
+  /** The explanation of the invariant violation, while that violation is displayed. */
   readonly broken: Story | undefined;
   /** Content for the top of the panel, such as the list of lessons. */
   readonly children?: ComponentChildren;
@@ -112,7 +112,7 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
   );
 }
 
-/** "crash a1, cut off a1 and a2"; with the seed where they differ. */
+/** Names a branch after its actions, such as "Crash a1". The seed is added if the branches' settings differ. */
 function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   const { seed, size, acts, opened, bug } = plan;
   const prepared = demonstrationOf(plan);
@@ -124,7 +124,7 @@ function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   const faults = acts.filter(({ verb }) => !/^(put|get|swap|watch|renew)$/.test(verb));
   const listed = faults.length > 0 ? faults : acts;
   const done = listed.length === 0 ? "No changes" : listed.map(describeAct).join(", ");
-  // Names of members stay as they are.
+  // Capitalize the first word, unless it is a member name.
   const text = /^[a-z]\d/.test(done) ? done : `${done[0]?.toUpperCase()}${done.slice(1)}`;
   if (opened !== undefined && acts.length === 0) return "Loaded from a file";
   return isAlike ? text : `${text}, seed ${seed}`;
@@ -147,7 +147,7 @@ function Happenings({
   const lines = useMemo(() => {
     if (recording.eventCount === 0) return [];
     const to = recording.eventAt(second + 1000 + AFTER_MS);
-    // After a quiet time, the last thing that happened is further back.
+    // Widen the range until it includes a past event, which may be far back after an idle period.
     for (let beforeMs = BEFORE_MS; ; beforeMs *= 4) {
       const from = recording.eventAt(second - beforeMs);
       const listed = narrate(recording, { from, to }).filter((line) => isOfInterest(recording, line));
@@ -221,7 +221,7 @@ function useExplanation(
   );
 }
 
-/** The question about the selection or, by default, about the member that matters most at this time. */
+/** Chooses what to explain: the selection, or by default the role of the leader or a candidate. */
 function questionAbout(recording: Recording, moment: Moment, selection: Selection | undefined): Question | undefined {
   const { event, leader } = moment;
   if (event === 0) return undefined;

@@ -22,9 +22,9 @@ const AXIS_HEIGHT = 22;
 const TOP = 8;
 /** The opacity of the overlay that dims the future. */
 const COVER = 0.55;
-/** A label without room for its words, px. */
+/** The width of a collapsed label, in px. */
 const LABEL_MIN = 10;
-/** A label with less room is a mark without words. */
+/** A label narrower than this collapses to a marker without text. */
 const WORDS_WIDTH = 56;
 
 export function TimeAxis({

@@ -8,7 +8,7 @@ export interface VersionQuestion {
   readonly answer: (shouldRun: boolean) => void;
 }
 
-/** Escape declines. The page's own keys are inactive while the dialog is open. */
+/** Escape declines to run the link. The page's keyboard shortcuts are disabled while the dialog is open. */
 export function VersionDialog({ version, answer }: VersionQuestion): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);

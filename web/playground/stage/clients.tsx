@@ -1,4 +1,4 @@
-// Below the members: the latest requests of the clients, and their answers.
+// The row below the members that shows the clients' latest requests and responses.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Recording } from "../../../src/lab/explain/index.ts";

@@ -10,7 +10,7 @@ export interface Arc {
   readonly depth: number;
 }
 
-/** `rows` are numbers of rows; the arc between the outermost ones takes all of `width`. */
+/** Computes the arc between two row indexes. The arc between the outermost rows spans nearly the full `width`. */
 export function arcBetween(
   rows: readonly [number, number],
   { width, rowHeight, count }: { readonly width: number; readonly rowHeight: number; readonly count: number },
@@ -26,7 +26,7 @@ export function pathOf({ x, fromY, toY, depth }: Arc): string {
   return `M${x} ${fromY}C${x - depth} ${fromY} ${x - depth} ${toY} ${x} ${toY}`;
 }
 
-/** The point after a share of the way, 0 to 1. */
+/** Returns the point at the fraction `share` (0 to 1) along the arc. */
 export function pointOn({ x, fromY, toY, depth }: Arc, share: number): { readonly x: number; readonly y: number } {
   const rest = 1 - share;
   const bend = 3 * rest * share;

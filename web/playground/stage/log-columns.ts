@@ -1,5 +1,5 @@
-// The columns of the logs: the newest entries in full, older ones and housekeeping folded into slivers. Every entry is
-// in a column.
+// Lays out the log columns. The newest entries are shown in full, while older entries and internal (housekeeping)
+// entries are collapsed into narrow columns. No entry is omitted.
 import type { Headline, PhrasePart } from "../../../src/lab/explain/index.ts";
 import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
@@ -55,7 +55,7 @@ export function columnsFor(
   return columns.reverse();
 }
 
-/** The columns at unlimited width. Consecutive indexes that hold only housekeeping share one. */
+/** Returns the columns for an unlimited width. Consecutive internal entries share one column. */
 function allColumns(
   views: readonly TracedReplica[],
   { isNarrow }: { readonly isNarrow: boolean },
@@ -85,7 +85,7 @@ function folded(indexes: Pick<LogColumn, "from" | "to">): LogColumn {
   return { ...indexes, isFolded: true, width: FOLD_WIDTH };
 }
 
-/** "2–8", "9". */
+/** Formats a column's index range, such as "2–8" or "9". */
 export function numbersOf({ from, to }: LogColumn): string {
   return from === to ? `${from}` : `${from}–${to}`;
 }

@@ -13,7 +13,7 @@ export interface Moment {
   /** The trace's state, without the logs on lost disks. */
   readonly view: RunView;
   readonly readings: Readings;
-  /** The members of the cluster, past and present, in their order; no spare machines. */
+  /** All past and present members in display order, excluding spare machines that have not joined. */
   readonly members: readonly string[];
   readonly voters: readonly string[];
   /** The leader with the highest term. */
@@ -29,7 +29,7 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   const members = recording.replicas.filter((id) => {
     const { role, status, term = 0, membership } = view.replicas[id] ?? {};
     if (role === undefined && status !== "dead") return false;
-    // A spare machine has never heard of a term.
+    // A spare machine is still in term 0, and is not in any membership.
     return term > 0 || membership?.voters.includes(id) === true || recording.memberships.has(id, at);
   });
   const leaders = members.filter((id) => isLeading(view.replicas[id]));
@@ -81,7 +81,7 @@ export interface Chip {
   readonly share: number;
   readonly term: number | undefined;
   readonly text: string | undefined;
-  /** "entry": in a box; "vote": in a pill; "dot" and "quiet": a dot. */
+  /** The shape: a box for "entry", a pill for "vote", and a dot for "dot" and "quiet" (a heartbeat). */
   readonly form: "entry" | "vote" | "dot" | "quiet";
   readonly isLost: boolean;
 }

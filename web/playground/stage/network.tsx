@@ -11,7 +11,7 @@ export interface NetworkViewProps {
   readonly chips: readonly Chip[];
   readonly selection: Selection | undefined;
   readonly select: (selection: Selection | undefined) => void;
-  /** `isNext`: the same stroke has cut another link before. */
+  /** Called when the user drags across a link. `isNext` is true if the same drag has already cut another link. */
   readonly cutLink: (link: { readonly from: string; readonly to: string; readonly isNext: boolean }) => void;
   readonly width: number;
   readonly rowHeight: number;
@@ -198,7 +198,7 @@ function ChipMark({
     <g
       class={`chip ${form}`}
       {...at}
-      // It leaves the members' names free, and stays inside of the stage.
+      // Clamp the position, so that the label stays inside the stage and doesn't cover the member names.
       transform={`translate(${Math.max(width / 2 - 4, Math.min(x, arc.x - width / 2 - 8)).toFixed(1)} ${y.toFixed(1)})`}
     >
       <rect x={-width / 2} y="-11.5" width={width} height="23" rx={form === "vote" ? 11.5 : 4} />

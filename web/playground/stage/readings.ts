@@ -1,5 +1,5 @@
-// The simulator's readings of a run, by moment: election timers, votes, stored values, and the entries that changed
-// nothing.
+// Stores the simulator's samples of member state for lookup by time: election timers, votes, stored values, and entries
+// that had no effect.
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 
 interface EntryName {
@@ -12,7 +12,7 @@ export class Readings {
   /** When an entry was first applied without effect. */
   readonly #ineffectiveSince = new Map<string, number>();
 
-  /** Takes the next reading, in order of time. */
+  /** Adds a reading. Readings must be added in chronological order. */
   add(reading: GaugeReading): void {
     const known = this.#byMember.get(reading.replica);
     if (known === undefined) this.#byMember.set(reading.replica, [reading]);
@@ -26,7 +26,7 @@ export class Readings {
     return this.#byMember.get(member)?.findLast(({ at }) => at <= ms);
   }
 
-  /** Whether some member has applied this write by then, and no key changed. It then has no effect on any member. */
+  /** Whether any member has applied this entry by time `ms` without changing a key. */
   isIneffective(entry: EntryName, ms: number): boolean {
     return (this.#ineffectiveSince.get(entryKey(entry)) ?? Number.POSITIVE_INFINITY) <= ms;
   }

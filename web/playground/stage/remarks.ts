@@ -1,4 +1,4 @@
-// The words beside a member's log: harm, a lost disk, votes, or the copies of the newest entry.
+// The status note next to a member's log: a failure, a lost disk, a vote count, or the replica count of the last entry.
 import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
 import { type Harm, writeText } from "../bugs/harm.ts";
@@ -41,7 +41,7 @@ export function remarkOn(
   return voteRemark(member, replica);
 }
 
-/** A vote matters until the member knows the leader of its term. */
+/** Shows a follower's vote until it knows the leader of its term. */
 function voteRemark(member: string, replica: TracedReplica): Remark | undefined {
   const { votedFor, leader } = replica;
   const isOpen = roleOf(replica) === "follower" && leader == null && votedFor != null && votedFor !== member;

@@ -1,14 +1,14 @@
-// The clients at one moment: the latest request of each, the member that it went to, and the answer.
+// Computes each client's latest request at a given time, with its target member and its response.
 import { type Recording, requestText, type TracedOperation, valueText } from "../../../src/lab/explain/index.ts";
 import type { ClientReturnEvent } from "../../../src/lab/trace/index.ts";
 
 export interface Request {
   readonly operation: TracedOperation;
-  /** "put k0=fig". */
+  /** The request as text, such as "put k0=fig". */
   readonly text: string;
-  /** The member that answered, or was asked last. */
+  /** The member that responded, or else the member that was contacted last. */
   readonly member: string | undefined;
-  /** "written", "fig", "outcome unknown"; undefined while the client waits. */
+  /** The response, such as "written", "read fig" or "outcome unknown". Undefined while the request is pending. */
   readonly answer: string | undefined;
 }
 
@@ -25,7 +25,7 @@ export function requestsAt(recording: Recording, event: number): readonly Reques
     });
 }
 
-/** The member whose answer ended an operation; otherwise the one that its client has asked last, as of an event. */
+/** Returns the member that responded to an operation by `event`, or else the member that was contacted last. */
 export function memberAsked(recording: Recording, operation: TracedOperation, event: number): string | undefined {
   const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
   const isAnswered = returnedEvent <= event && returned?.outcome === "ok";

@@ -19,7 +19,7 @@ export interface StageProps {
   readonly moment: Moment;
   readonly chips: readonly Chip[];
   readonly requests: readonly Request[];
-  /** The harm that has been done by this moment. */
+  /** The user-visible failures up to the displayed time. */
   readonly harms: readonly Harm[];
   /**
    * Set while a lesson asks a question. Hides the number of votes or copies needed, and which entries will be replaced.
@@ -30,7 +30,7 @@ export interface StageProps {
   readonly cutLink: NetworkViewProps["cutLink"];
 }
 
-/** Rows are no higher than this, and there is always room for seven. */
+/** The bounds on a row's height, in px. The minimum leaves space for seven members. */
 const ROW_MAX = 99;
 const ROW_MIN = 40;
 /** The width of the remark after the newest entry: "1 of 3 copies". */
@@ -141,7 +141,7 @@ function Row(props: RowProps): JSX.Element {
   );
 }
 
-/** All bars have one scale, so the shortest one runs out first. */
+/** Shows the time left on an election timer. All bars share one scale, so the shortest expires first. */
 function Timer({ ms, longestMs }: { readonly ms: number; readonly longestMs: number }): JSX.Element {
   const left = Math.max(0, ms);
   return (
@@ -248,7 +248,7 @@ function RemarkText({ text, tally }: Remark): JSX.Element {
   );
 }
 
-/** A member that is down has no store to read. */
+/** Shows a member's stored values. `store` is undefined while the member is down. */
 function Store({ store, linesMax }: { readonly store: GaugeReading["store"]; readonly linesMax: number }): JSX.Element {
   const { values = [], keyCount = 0 } = store ?? {};
   const shown = values.slice(0, keyCount > linesMax ? linesMax - 1 : linesMax);

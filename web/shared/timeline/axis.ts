@@ -5,7 +5,7 @@ import { type TimeScale, ticksOf, xAt } from "./time-scale.ts";
 
 export interface AxisLayout {
   readonly scale: TimeScale;
-  /** In px: the middle of the labels. */
+  /** The y coordinate of the labels' centre, in px. */
   readonly labelY: number;
   /** The vertical extent of the grid lines. Without it, none are drawn. */
   readonly lines?: { readonly from: number; readonly to: number };
@@ -18,7 +18,7 @@ export interface AxisLayout {
   readonly size?: number;
 }
 
-/** Paints round times in seconds. */
+/** Paints the axis ticks, labelled in seconds. */
 export function paintAxis(context: CanvasRenderingContext2D, palette: Palette, layout: AxisLayout): void {
   const { scale, labelY, lines, withUnit = false, apartPx = 90, size = 12, cursorMs } = layout;
   context.font = font({ size });
@@ -37,7 +37,7 @@ export function paintAxis(context: CanvasRenderingContext2D, palette: Palette, l
     if (cursorMs !== undefined && Math.abs(xAt(scale, cursorMs) - x) < size * 4) continue;
     context.fillStyle = palette.ink3;
     const words = withUnit ? `${text} s` : text;
-    // At the canvas's edges the label stays whole.
+    // Clamp the position, so that the label isn't clipped at the canvas's edges.
     const half = context.measureText(words).width / 2;
     context.fillText(words, Math.max(scale.left + half, Math.min(x, scale.left + scale.width - half)), labelY);
   }
@@ -78,7 +78,7 @@ export function paintCursor(
   context.font = font({ size: size + 0.5, weight: 650 });
   const width = context.measureText(label).width + 16;
   const height = size * 1.7;
-  // Near an edge the label stays whole.
+  // Clamp the position, so that the label isn't clipped near an edge.
   const left = Math.min(Math.max(x - width / 2, 0), scale.left + scale.width - width / 2);
   context.roundRect(left, from, width, height, 5);
   context.fill();

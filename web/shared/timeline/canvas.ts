@@ -8,7 +8,7 @@ export interface PaintedCanvas {
   readonly width: number;
 }
 
-/** Paints after each render. With `causes`, paints only when one of them or the size has changed. */
+/** Repaints after each render. Given a dependency list, repaints only when a dependency or the size changes. */
 export function useCanvas(
   height: number,
   paint: (context: CanvasRenderingContext2D, width: number) => void,

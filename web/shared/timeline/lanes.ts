@@ -15,7 +15,7 @@ export interface LanesLayout {
   readonly barHeight: number;
   /** The width of a follower's line, in px. */
   readonly lineWidth: number;
-  /** Default: all, in the recording's order. */
+  /** The members to draw. Defaults to all members, in the recording's order. */
   readonly members?: readonly TraceNodeId[];
 }
 
@@ -102,7 +102,7 @@ function paintLane(
     paintBar(context, palette, { ...one, layout, y });
     [lastEnd, lastRole] = [x + Math.max(width, BAR_WIDTH_MIN), span.role ?? ""];
   }
-  // Crosses lie over the bars that end with them.
+  // Paint the crash markers last, so that they appear on top of the bars.
   for (const one of placed) if (isDead(one)) paintDeath(context, palette, { ...one, layout, y });
 }
 
@@ -117,7 +117,7 @@ function paintLine(context: CanvasRenderingContext2D, palette: Palette, { span, 
   const dashes = { learner: [2.5, 1.5], paused: [1, 1.8] }[span.role as string];
   context.globalAlpha = 0.8;
   if (dashes === undefined) {
-    // A long run has hundreds of lines: rectangles are painted several times as fast.
+    // Use a rectangle, which paints several times faster than a stroke. A long run has hundreds of lines.
     context.fillStyle = colourOf(palette, span);
     context.fillRect(x, y - lineWidth / 2, width, lineWidth);
   } else {
@@ -148,8 +148,7 @@ function paintBar(context: CanvasRenderingContext2D, palette: Palette, painted: 
   const width = Math.max(BAR_WIDTH_MIN, painted.width);
   const colour = colourOf(palette, span);
   const box = { x, y: y - barHeight / 2, width, height: barHeight };
-  // Narrow ones have no room for round corners, and a long run has hundreds of them: rectangles are painted several
-  // times as fast.
+  // Narrow bars have square corners. A long run has hundreds of them, and plain rectangles paint several times faster.
   const isNarrow = width < barHeight / 2;
   const radius = isNarrow ? 0 : barHeight / 6;
   if (span.role === "leader") fillBox(context, box, { colour, radius });

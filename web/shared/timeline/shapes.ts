@@ -23,7 +23,7 @@ export function hatch(context: CanvasRenderingContext2D, { x, y, width, height }
 
 const hatchings = new Map<string, CanvasPattern>();
 
-/** A tile that repeats, which paints hundreds of boxes as fast as plain ones. */
+/** Returns a cached repeating pattern, which makes hatched boxes as fast to paint as solid ones. */
 function hatching(context: CanvasRenderingContext2D, { colour, lineWidth, apart }: Pen): CanvasPattern | string {
   const ratio = devicePixelRatio || 1;
   const key = [colour, lineWidth, apart, ratio].join();

@@ -6,7 +6,7 @@ import { isBar, type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { cross } from "../../shared/timeline/shapes.ts";
 import { xAt } from "../../shared/timeline/time-scale.ts";
 
-/** A message that is part of an answer to "why?". */
+/** Marks a message that is part of the current explanation. */
 export interface Highlight {
   readonly isBroken: boolean;
   /** The operation that a client's message belongs to. */
@@ -52,7 +52,7 @@ function termOf(recording: Recording, row: number): number | undefined {
 }
 
 export interface Way {
-  /** The sender, by its place in the recording. */
+  /** The sender's index in the recording. */
   readonly from: number;
   readonly fromX: number;
   readonly fromY: number;
@@ -121,7 +121,7 @@ function paintArrow(
   context.beginPath();
   if (fate !== OUTCOME.delivered) context.setLineDash([3, 3]);
   context.moveTo(fromX, fromY);
-  // A line that reached the tip would blunt it.
+  // Stop the line short of the tip, so that the arrowhead stays sharp.
   const short = fate === OUTCOME.delivered ? head * 0.7 : 0;
   context.lineTo(toX - alongX * short, toY - alongY * short);
   context.stroke();

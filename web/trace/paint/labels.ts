@@ -49,8 +49,8 @@ export function paintLabels(
 }
 
 /**
- * Right and left of the arrow, near its start: between the sender's lane and the next one. A request leaves the right
- * to its answer.
+ * Returns candidate label positions on both sides of an arrow, near its start. Client requests prefer the left side,
+ * which leaves the right side for the response.
  */
 function placesBeside({ fromX, fromY, toX, toY }: Way, width: number, isOfClient: boolean): readonly Box[] {
   const length = Math.abs(toY - fromY) || 1;

@@ -1,5 +1,5 @@
-// Client operations, from invocation to return. Where they are too dense: the slowest answer and the number of unknown
-// outcomes.
+// Paints client operations from invocation to return. Where they are too dense, it paints the maximum latency and the
+// number of unknown outcomes instead.
 import type { TracedOperation } from "../../../src/lab/explain/index.ts";
 import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
@@ -7,7 +7,7 @@ import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import type { OperationIndex } from "../search/operation-index.ts";
 
-/** All sizes here are in px. `unit` scales them, by 1.25 when the user has enlarged the type. */
+/** All sizes here are in px. `unit` scales them, by 1.25 when the user has enlarged the text. */
 export const ROW_HEIGHT = 28;
 const MORE_HEIGHT = 20;
 const COLUMN = 2;
@@ -25,7 +25,7 @@ export function roomFor({ height, width, unit }: { height: number; width: number
   return Math.max(ROWS_MIN, height / (ROW_HEIGHT * unit)) * (width / (WIDTH * unit)) * 1.25;
 }
 
-/** Gives each operation a row of its own while it can be seen. It keeps the row while the user pans. */
+/** Assigns visible operations to rows without overlap. An operation keeps its row while the user pans. */
 export class OperationRows {
   #rows = new Map<number, number>();
 
@@ -34,7 +34,7 @@ export class OperationRows {
     const rows = new Map<number, number>();
     const taken: { readonly from: number; readonly to: number }[][] = [];
     const put = ({ invoked, returned }: TracedOperation, isOld: boolean): void => {
-      // Room for the words below the line, which move to the left at the end of the picture.
+      // Reserve space for the label, which shifts left near the right edge of the canvas.
       const words = 7 * unit * labelParts({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
       const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - words), scale.left);
       const to = Math.max(xAt(scale, returned?.at ?? scale.to), from + words) + 8;
@@ -60,12 +60,12 @@ export interface OperationsPicture {
   readonly top: number;
   readonly height: number;
   readonly rows: ReadonlyMap<number, number>;
-  /** The operation that is asked about, and those that can't be explained. */
+  /** The selected operation. `broken` holds the operations that are involved in a violation. */
   readonly selected: number | undefined;
   readonly broken: ReadonlySet<number>;
 }
 
-/** From the line of a row to the middle of its words. They are below it, because arrows come from above. */
+/** The offset from a row's line to its label's centre. Labels are below the line, because arrows come from above. */
 const WORDS_BELOW = 11;
 
 /** The y coordinate of a row's line. */
@@ -73,7 +73,7 @@ export function rowY({ top, unit }: { readonly top: number; readonly unit: numbe
   return top + (row * ROW_HEIGHT + 12) * unit;
 }
 
-/** The operations whose rows fit. If some don't, the last line is left free for their number. */
+/** Returns the operations whose rows fit. If some don't, space is reserved for an "N more" line. */
 export function operationsThatFit(
   operations: readonly TracedOperation[],
   { rows, height, unit }: Pick<OperationsPicture, "rows" | "height" | "unit">,
@@ -85,7 +85,7 @@ export function operationsThatFit(
   return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
 }
 
-/** "4 more", below the last row. */
+/** Paints the number of hidden operations, such as "4 more", below the last row. */
 export function paintMore(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -132,7 +132,7 @@ export function paintOperations(
   }
 }
 
-/** Paint them last: they cover the arrows that pass on to lower rows. */
+/** Paints the operations' labels. Call this last, so that the labels cover arrows that lead to lower rows. */
 export function paintOperationWords(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -177,7 +177,7 @@ function paintWords(
   const roomBeside = (all: readonly { readonly width: number }[]): number =>
     scale.width - all.reduce((sum, { width }) => sum + width, 0) - 4;
   const few = measured(CHARACTERS_FEW);
-  // The narrowest form leaves out the key, to keep the answer.
+  // The shortest form omits the key, to leave space for the result.
   const words = [measured(CHARACTERS_MAX), few].find((all) => roomBeside(all) >= 6) ?? few.toSpliced(2, 1);
   let place = Math.max(scale.left + 6, Math.min(x, scale.left + roomBeside(words)));
   context.fillStyle = palette.surface;
@@ -191,7 +191,7 @@ function paintWords(
   }
 }
 
-/** "c3 get k19 → ,58", "c5 put k1=7 ?". */
+/** Returns the parts of a label such as "c3 get k19 → 58", or "c5 put k1=7 ?" for an unknown outcome. */
 function labelParts(
   { invoked, returned }: Pick<TracedOperation, "invoked"> & { readonly returned: TracedOperation["returned"] },
   charactersMax = CHARACTERS_MAX,

@@ -7,7 +7,7 @@ import { font } from "../../shared/timeline/shapes.ts";
 import { xAt } from "../../shared/timeline/time-scale.ts";
 import { probingOf } from "../probes.ts";
 
-/** Fades the lanes of machines that are no members. */
+/** Fades each lane while its machine is not a cluster member. */
 export function paintSpares(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -29,9 +29,7 @@ export function paintSpares(
   context.globalAlpha = 1;
 }
 
-/**
- * Covers the time after the run, of which the trace has no messages, and marks the replica that answered each probe.
- */
+/** Covers the period after the run, for which no messages are traced, and marks the replica that served each probe. */
 export function paintProbes(
   context: CanvasRenderingContext2D,
   palette: Palette,

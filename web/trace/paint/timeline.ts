@@ -37,7 +37,7 @@ export interface TimelineHeights {
 
 export interface Panel {
   readonly range: TimeRange;
-  /** "2. New leader". */
+  /** For example, "2. New leader". */
   readonly heading?: string;
   /** The time of its first step, in ms. */
   readonly at?: number;
@@ -57,9 +57,9 @@ export interface TimelinePicture {
   readonly highlights: ReadonlyMap<number, Highlight>;
   readonly selectedOperation: number | undefined;
   readonly brokenOperations: ReadonlySet<number>;
-  /** 1 for each event that the search finds; undefined without one. */
+  /** Holds 1 for each event that matches the search. Undefined if there is no search. */
   readonly found: Uint8Array | undefined;
-  /** Undefined: all. */
+  /** The operations to draw, or undefined to draw all of them. */
   readonly onlyOperations: ReadonlySet<number> | undefined;
 }
 
@@ -155,7 +155,7 @@ function paintPanel(
   paintProbes(context, palette, recording, layout);
 
   const fitting = (memory?.detail ?? new Detail()).levelAt(scale.width / Math.max(1, index.count(scale, found)));
-  // A step is about single messages.
+  // A panel that illustrates a diagnosis step must show individual messages, however dense they are.
   const level = fitting === "volume" && panel?.heading !== undefined ? "thin" : fitting;
   const rows = level === "volume" ? [...highlights.keys()] : index.rowsIn(scale, found);
   const { onlyOperations, operationIndex } = picture;
@@ -177,7 +177,7 @@ function paintPanel(
   if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout, places });
   const area = { scale, unit, top: lanesEnd, height: heights.clients };
   const shown = operationsThatFit(operations, { ...area, rows: operationRows });
-  // A comparison has no room for clients at all.
+  // The comparison view has no client area.
   if (shown.length < operations.length && heights.clients > 0)
     paintMore(context, palette, operations.length - shown.length, area);
   const clients = {
@@ -210,7 +210,7 @@ function paintHeading(
   context.textBaseline = "alphabetic";
   context.font = font({ size: 13.5 * unit, weight: 650 });
   context.fillStyle = panel.isBroken === true ? palette.bad : palette.ink;
-  // If a heading doesn't fit, the step's number refers to its text.
+  // If the heading doesn't fit, show only its step numbers.
   const { heading = "" } = panel;
   const numbers = heading.replaceAll(/(\d+)[^,]*/g, "$1");
   const fits = context.measureText(heading).width <= scale.width - 8;

@@ -4,12 +4,12 @@ import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { countBefore, type MessageTimes } from "../search/message-index.ts";
 
-/** In px. */
+/** The width of one bar, in px. */
 const COLUMN = 2;
 
 const NONE = new Float64Array();
 
-/** `places`: for each lane, the place of its member in the recording. */
+/** Paints the volume bars. `places` maps each lane to its member's index in the recording. */
 export function paintVolume(
   context: CanvasRenderingContext2D,
   palette: Palette,

@@ -1,5 +1,5 @@
-// The diagnosis beside the drawing. Each level has its own section: proven steps, probes, and a guess in a dashed
-// frame.
+// The diagnosis panel next to the timeline. It separates facts proven by the trace, probe results, and guesses, which
+// have a dashed frame.
 import type { JSX } from "preact";
 import {
   type Cause,
@@ -18,7 +18,7 @@ import { sentence } from "../sentence.ts";
 
 export interface DiagnosisPanelProps {
   readonly recording: Recording;
-  /** The causes of a course run, the most important first. A simulated run has only its story. */
+  /** The failure causes of a course run, most important first. Empty for a simulated run, which has only a Story. */
   readonly causes: readonly Cause[];
   readonly told: Story | undefined;
   readonly goTo: (event: number) => void;
@@ -160,7 +160,7 @@ function Probes({ recording }: { readonly recording: Recording }): JSX.Element |
   );
 }
 
-/** The operations in the only order that is legal, and the one that fits nowhere in it. */
+/** Shows the only legal order of the operations, followed by the operation that cannot be linearized. */
 export function OrderStrip({ order }: { readonly order: OrderSummary }): JSX.Element {
   const { operations, misfit, reason } = order;
   return (

@@ -9,11 +9,11 @@ import { MessagePanel } from "./message-panel.tsx";
 export interface ExplanationsProps {
   readonly recording: Recording;
   readonly event: number;
-  /** The event itself, in words; undefined before one was chosen. */
+  /** A description of the selected event, if any. */
   readonly line: Phrase | undefined;
   /** Undefined if the trace shows no cause. */
   readonly answer: Explanation | undefined;
-  /** The user asked explicitly, so the page mentions a missing answer. */
+  /** Whether the user asked for an explanation. If so, the panel says when there is none. */
   readonly isAsked: boolean;
   readonly goTo: (event: number) => void;
 }

@@ -12,12 +12,12 @@ export interface HeadlineBarProps {
   /** The file's name. */
   readonly name: string;
   readonly reading: Reading;
-  /** Undefined while the trace is read. */
+  /** Undefined while the trace is loading. */
   readonly diagnosis: Diagnosis | undefined;
   readonly told: Story | undefined;
   readonly moment: Moment;
   readonly runs: JSX.Element | undefined;
-  /** Undefined: there is no cause, or it is on screen. */
+  /** Undefined if there is no cause to show, or if it is already displayed. */
   readonly showCause: (() => void) | undefined;
 }
 
@@ -27,7 +27,7 @@ export type Moment =
   | { readonly kind: "whole" }
   | { readonly kind: "event"; readonly event: number; readonly isChosen: boolean };
 
-/** Characters of a damaged line that are shown. */
+/** The maximum number of characters shown from a corrupt line. */
 const LINE_MAX = 2000;
 
 export function HeadlineBar({
@@ -105,7 +105,7 @@ function titleOf({
   return moment.kind === "event" ? headline(recording, moment.event) : wholeTitle(recording);
 }
 
-/** The first level of the diagnosis. */
+/** Returns the text next to the verdict badge, which says which checks failed. */
 function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
   if (verdict === "not recorded") return "The trace does not record whether the run passed.";
   if (verdict === "passed")
@@ -135,12 +135,12 @@ function progressOf(recording: Recording, { state, damage, part }: Progress): re
   return isInferred ? [...operations, "Roles inferred from messages"] : operations;
 }
 
-/** False if the trace has programs, whose calls it holds only as messages: "0 operations" would be untrue. */
+/** False for `keelson/testing` traces that record calls only as messages, where "0 operations" would mislead. */
 export function recordsOperations({ run, operations }: Recording): boolean {
   return run?.programs === undefined || operations.all.length > 0;
 }
 
-/** "1 operation", "27,526 operations". */
+/** Formats a count, such as "1 operation" or "27,526 operations". */
 export function countOf(operations: number): string {
   return `${operations.toLocaleString("en")} ${operations === 1 ? "operation" : "operations"}`;
 }

@@ -1,5 +1,5 @@
-// A run of `keelson/testing` in its program's terms: time runs down, and each app has a column. It opens on the steps
-// of the failure's report. The other steps are folded, and the members are behind a button.
+// The application view of a `keelson/testing` run: a table with one column per app, in which time runs downwards. It
+// initially shows only the steps from the failure report. A button switches to the members' timeline.
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { seconds } from "../../../src/lab/explain/index.ts";
@@ -11,14 +11,14 @@ interface ProgramViewProps {
   readonly reading: Reading;
   readonly query: string;
   readonly runs: JSX.Element | undefined;
-  /** The view of members and messages, with these controls in its headline. Other traces have only that. */
+  /** Renders the members' timeline with `controls` in its headline. Traces without apps have only this view. */
   readonly children: (controls: JSX.Element | undefined) => JSX.Element;
 }
 
-/** The rows that a click unfolds at each end of a gap. */
+/** The number of rows that a click expands at each end of a collapsed range. */
 const UNFOLDED = 10;
 const SHOWN_MAX = 200;
-/** A call that takes longer is shown with its end. */
+/** Calls that take at least this long also show their end time. */
 const SLOW_MS = 100;
 
 export function ProgramView({
@@ -121,7 +121,7 @@ function chosenRows(rows: readonly Row[], query: string): readonly Row[] {
   return reported.length > 0 ? reported : rows;
 }
 
-/** The bar and the hatching of a cell, if they hold in all of its rows. */
+/** Returns a cell's lock and fault markers. A marker is set only if it applies to all the given rows. */
 function marksOf(rows: readonly Row[], column: string): Record<string, string | true | undefined> {
   const holds = rows.every(({ locks }) => locks.get(column)?.length);
   return {

@@ -8,7 +8,7 @@ export interface Row extends Omit<ProgramStep, "kind"> {
   readonly at: number;
   readonly column: string;
   readonly text: string;
-  /** The locks of each app after this step, as far as it knows. */
+  /** The locks that each app believes it holds after this step. */
   readonly locks: ReadonlyMap<string, readonly string[]>;
   /** When the last fault of each column ends. */
   readonly faultEnds: ReadonlyMap<string, number>;
@@ -20,7 +20,7 @@ export interface Gap {
   count: number;
 }
 
-/** The column of the members, the services and the body. No process can have this name. */
+/** The name of the column for members, services and the test body. It is not a valid process name. */
 export const OTHERS = "test and cluster";
 
 /** Empty if the trace has no steps. */
@@ -49,7 +49,7 @@ export function rowsOf({ events, run }: Recording): readonly Row[] {
   return rows.some(({ kind }) => kind !== "output") ? rows : [];
 }
 
-/** The report's sentence that its steps are a guess, or that it has none. */
+/** Returns the failure report's caveat, which says that its steps are a guess or that none were found. */
 export function caveatOf({ events }: Recording): string | undefined {
   const annotations = events.filter((event) => event.type === "annotation");
   return annotations.find(({ topic }) => topic === STEP_TOPICS.advice)?.text;

@@ -19,7 +19,7 @@ export function isGzip(bytes: Uint8Array): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
 
-/** Throws TypeError on damaged data, after yielding everything before the damage. */
+/** Decompresses a gzip stream. On corrupt data, it yields everything up to that point and throws TypeError. */
 export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const parts = splitMembers(packed);
   let next = await parts.next();

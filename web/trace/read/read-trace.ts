@@ -1,4 +1,4 @@
-// The trace reader of the page. It works in time slices, so that the page stays responsive while its lanes fill up.
+// Loads a trace in time slices, so that the page stays responsive and can render it incrementally.
 
 import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
@@ -6,7 +6,7 @@ import { TraceReader } from "../../../src/lab/trace/index.ts";
 import { chunksOf, gunzip, isGzip } from "./gunzip.ts";
 import type { Content, Source } from "./source.ts";
 
-/** The progress of reading. A damaged or stopped trace is usable up to that point. */
+/** The progress of reading. A corrupt or stopped trace is usable up to that point. */
 export interface Progress {
   readonly state: "reading" | "complete" | "stopped" | "damaged" | "unavailable";
   /** The fraction of the file that has been read; undefined if its size is unknown. */
@@ -18,9 +18,9 @@ export interface Progress {
 
 export interface Damage {
   readonly line: number;
-  /** "time goes back: 12 ms comes after 15005.42 ms". */
+  /** Why the line could not be read. */
   readonly reason: string;
-  /** The line itself; absent where the file ends or can't be unpacked. */
+  /** The content of the line. Absent if the file ended or could not be decompressed. */
   readonly text?: string;
 }
 
@@ -118,7 +118,7 @@ class Reading {
       }
     }
     if (rest.trim() === "") return undefined;
-    // A writer that was killed leaves half a line: everything before it is whole.
+    // The last line has no line feed, and may be incomplete if the writer was killed.
     return this.#line(rest);
   }
 

@@ -1,4 +1,4 @@
-// The sources of traces: a file of the user, an address of the server that served the page, or the page itself.
+// Trace sources: a local file, a URL on the page's own server, or data embedded in the page.
 import { SAVED_CONTENT_ID, type SavedPage } from "../../../src/lab/trace/index.ts";
 import { fileUrl } from "../../shared/file-url.ts";
 
@@ -6,15 +6,15 @@ export interface Source {
   /** The file's name, with its folder where that distinguishes runs. */
   readonly name: string;
   /**
-   * Throws Error with a reason for the user. Read the stream to its end or cancel it: a browser has six connections per
-   * server.
+   * Opens the source, or throws an Error with a user-facing message. Read the stream to its end or cancel it, because a
+   * browser allows only six connections per server.
    */
   open(): Promise<Content>;
 }
 
 export interface Content {
   readonly stream: ReadableStream<Uint8Array>;
-  /** Undefined where the server doesn't report it. */
+  /** The size of the content, or undefined if the server doesn't report it. */
   readonly bytes: number | undefined;
 }
 
@@ -23,8 +23,8 @@ export function fileSource(file: File): Source {
 }
 
 /**
- * The files that the page's address names: each as `file=PLACE`, or all as `list=PLACE`, a JSON list of places. No
- * trace is requested yet. Throws Error with a reason for the user.
+ * Returns the sources named in the page's URL, without fetching any trace. Each `file=URL` parameter names one trace,
+ * and `list=URL` names a JSON array of trace URLs. Throws an Error with a user-facing message.
  */
 export async function addressSources(): Promise<readonly Source[]> {
   const words = new URLSearchParams(location.search);
@@ -59,7 +59,7 @@ function addressSource(place: string): Source {
   };
 }
 
-/** The content of a saved page; undefined on all others. See src/lab/trace/saved-page.ts. */
+/** Returns the data embedded in a saved page, if any. See src/lab/trace/saved-page.ts. */
 export function embeddedSource(kind: SavedPage["kind"]): Source | undefined {
   const holder = document.getElementById(SAVED_CONTENT_ID);
   if (holder === null || holder.dataset["kind"] !== kind) return undefined;

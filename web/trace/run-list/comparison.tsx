@@ -38,7 +38,7 @@ export function Comparison({ runs: [one, other], palette, onClose }: ComparisonP
     () => (left === undefined || right === undefined ? undefined : firstDifference(left, right)),
     [left, right],
   );
-  // A run that is the beginning of the other is shown at its last event.
+  // If one run is a prefix of the other, show the last event of the shorter run.
   const counts = runs.map(({ eventCount }) => eventCount);
   const endsEarly = difference === undefined && counts[0] !== counts[1] && !counts.includes(0);
   const areUnrelated = left !== undefined && right !== undefined && !shareStart(left, right);

@@ -1,7 +1,7 @@
 // The first event at which two runs differ.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 
-/** The event's number in both runs; undefined if one run is the beginning of the other, or both are equal. */
+/** Returns the number of the first differing event, or undefined if one run equals or is a prefix of the other. */
 export function firstDifference(one: Recording, other: Recording): number | undefined {
   const count = Math.min(one.eventCount, other.eventCount);
   // The first event is only the run's header.
@@ -11,7 +11,7 @@ export function firstDifference(one: Recording, other: Recording): number | unde
   return undefined;
 }
 
-/** Whether two runs begin with the same event after their run events. */
+/** Whether two runs have the same first event, not counting the header. */
 export function shareStart(one: Recording, other: Recording): boolean {
   if (Math.min(one.eventCount, other.eventCount) < 2) return false;
   return JSON.stringify(one.event(2)) === JSON.stringify(other.event(2));

@@ -1,7 +1,7 @@
 // The panel that the page shows until a trace is open.
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-// The first seconds of a simulated run of three replicas: two elections, and a cut between them.
+// The first seconds of a simulated run of three replicas: two elections, and a partition between them.
 import example from "../example.jsonl.gz";
 
 export interface OpenPanelProps {

@@ -1,4 +1,4 @@
-// Several runs: a table of their verdicts and first causes, and the controls that lead from one run to the others.
+// The table of runs with their verdicts and primary failure causes, and the controls for switching between runs.
 import type { JSX } from "preact";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
@@ -8,7 +8,7 @@ import type { Summary } from "./use-summaries.ts";
 export interface Runs {
   readonly sources: readonly Source[];
   readonly summaries: readonly Summary[];
-  /** Undefined leads to the table. */
+  /** Opens the run at an index, or returns to the table if the index is undefined. */
   readonly onChoose: (place: number | undefined) => void;
 }
 
@@ -111,7 +111,7 @@ export function RunControls(
   );
 }
 
-/** Runs of the same name also get their files' names, or else their numbers. */
+/** Returns a unique name for each run. Duplicates get the file name as a suffix, or else their position. */
 export function namesOf({ sources, summaries }: Pick<Runs, "sources" | "summaries">): readonly string[] {
   const runs = sources.map(({ name: file }, place) => ({ file, name: summaries[place]?.name ?? file }));
   const byName = Map.groupBy(runs, ({ name }) => name);
@@ -122,7 +122,7 @@ export function namesOf({ sources, summaries }: Pick<Runs, "sources" | "summarie
   });
 }
 
-/** "17 runs: 3 failed, 13 passed, 1 without a verdict". */
+/** Returns a heading such as "17 runs: 3 failed, 13 passed, 1 without a verdict". */
 function titleOf({ sources, summaries }: Runs): string {
   const count = (wanted: Summary["verdict"]): number => summaries.filter(({ verdict }) => verdict === wanted).length;
   const parts = [

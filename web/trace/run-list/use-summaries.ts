@@ -9,13 +9,13 @@ import type { Source } from "../read/source.ts";
 export interface Summary extends Pick<Diagnosis, "verdict" | "failures"> {
   readonly name: string;
   readonly wasMachineBusy: boolean;
-  /** The first cause, as the run's own page has it. */
+  /** The primary failure cause, as shown on the run's own page. */
   readonly cause: Pick<Cause, "title" | "guess"> | undefined;
   /** Why the file could not be read to its end. */
   readonly problem: string | undefined;
 }
 
-/** In the order of `sources`, as far as they have been read. A single source needs no summary. */
+/** Returns the summaries loaded so far, in the order of `sources`. A single source is not summarized. */
 export function useSummaries(sources: readonly Source[]): readonly Summary[] {
   const [summaries, setSummaries] = useState<readonly Summary[]>([]);
   useEffect(() => {

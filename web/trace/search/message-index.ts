@@ -7,16 +7,16 @@ const ROWS_PER_GROUP = 256;
 
 /** Sorted times of the messages between members, without heartbeats. */
 export interface MessageTimes {
-  /** When each member sent its messages, by its place in the recording; and when it sent those that were lost. */
+  /** The send times for each member, by its index in the recording. `lost` has only those of lost messages. */
   readonly sent: readonly Float64Array[];
   readonly lost: readonly Float64Array[];
-  /** The end times of all of them. A message in flight ends at its send time. */
+  /** The delivery or drop times of all messages. For a message still in flight, this is its send time. */
   readonly ended: Float64Array;
 }
 
 export class MessageIndex {
   readonly #recording: Recording;
-  /** When the first row of each group was sent, and its last one ended. */
+  /** The earliest send time and the latest end time in each group of rows. */
   #earliest = new Float64Array(0);
   #latest = new Float64Array(0);
   #times: MessageTimes | undefined;
@@ -29,8 +29,8 @@ export class MessageIndex {
   }
 
   /**
-   * The rows of `recording.messages` that overlap a range; with a search, only those whose sending or end it has
-   * `found`.
+   * Returns the rows of `recording.messages` that overlap a time range. If `found` is given, returns only messages
+   * whose send, delivery or drop event matches the search.
    */
   rowsIn({ from, to }: TimeRange, found?: Uint8Array): readonly number[] {
     this.#update();
@@ -83,7 +83,7 @@ export class MessageIndex {
     return (outcome.values[row] === OUTCOME.inFlight ? sentAt.values[row] : endedAt.values[row]) ?? 0;
   }
 
-  /** Whether a message is between members and no heartbeat; during a search, also whether it was found. */
+  /** Whether a message is between members, is not a heartbeat, and matches the search, if any. */
   #isShown(row: number, found: Uint8Array | undefined): boolean {
     const { messages } = this.#recording;
     if (messages.isQuiet.values[row] === 1) return false;
@@ -111,7 +111,8 @@ export class MessageIndex {
 }
 
 /**
- * The number of sorted times before `ms`. A run has up to a million messages, and each frame needs thousands of counts.
+ * Counts the sorted times before `ms` by binary search. A run has up to a million messages, and each frame needs
+ * thousands of counts.
  */
 export function countBefore(times: Float64Array, ms: number): number {
   return countWhile(times, (time) => time < ms);

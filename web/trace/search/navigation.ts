@@ -13,11 +13,11 @@ export interface Walk {
   readonly direction: 1 | -1;
   /** Only events of this member. */
   readonly member?: TraceNodeId | undefined;
-  /** Only events that a search has found: 1 at their numbers. */
+  /** Restricts stepping to search matches. Holds 1 at the number of each matching event. */
   readonly found?: Uint8Array | undefined;
 }
 
-/** The next event of a kind after `from`, or the one before it; undefined where there is none. */
+/** Returns the nearest matching event after or before `from`, or undefined if there is none. */
 export function nextEvent(recording: Recording, from: number, walk: Walk): number | undefined {
   const { goal, direction, member, found } = walk;
   const elections = goal === "election" ? electionsOf(recording) : undefined;
@@ -44,7 +44,7 @@ export function nextEvent(recording: Recording, from: number, walk: Walk): numbe
 /** The number of labelled arrows that fit side by side. */
 const MESSAGES_CLOSE = 24;
 
-/** The time around a moment in which single messages can be seen. */
+/** Returns a time range around `ms` that is narrow enough to show individual messages. */
 export function closeUp(recording: Recording, index: MessageIndex, ms: number): TimeRange {
   let half = 8;
   const limit = Math.max(half, recording.endMs);
@@ -63,7 +63,7 @@ export function within(whole: TimeRange, { from, to }: TimeRange): TimeRange {
   return { from: low, to: low + span };
 }
 
-/** The range, moved as little as needed so that a moment is well inside. */
+/** Shifts the range if necessary, so that `ms` lies inside it with a margin. */
 export function including({ from, to }: TimeRange, ms: number): TimeRange {
   const span = to - from;
   const margin = span * 0.08;

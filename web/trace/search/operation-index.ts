@@ -1,5 +1,5 @@
-// The times of all operations as columns: a long run has many thousands, and every frame asks which of them can be
-// seen.
+// A columnar index of operation times. A long run has thousands of operations, and every frame must find the visible
+// ones.
 import type { Recording, TracedOperation } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 import { countBefore } from "./message-index.ts";

@@ -59,7 +59,7 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
 
 const LABELS_APART = 12;
 
-/** The times of the columns, where there is room for them. */
+/** Returns the time labels of the columns, omitting those that would overlap. */
 function labelsOf(
   times: readonly number[],
   columns: readonly number[],

@@ -1,5 +1,5 @@
-// The horizontal layout of a history. Time is only an order there: each operation is as wide as its label, and pauses
-// take no space.
+// The horizontal layout of a history. The axis shows the order of events, not their durations: each operation is at
+// least as wide as its label, and idle periods take no space.
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 
 /** All lengths are in characters. */
@@ -11,7 +11,7 @@ export interface HistoryLayout {
   readonly points: ReadonlyMap<PicturedOperation, number>;
 }
 
-/** Words longer than this are cut off. */
+/** Labels longer than this are truncated. */
 const WORDS_MAX = 28;
 /** The gap between columns, and between an operation's label and its end. */
 const APART = 2;

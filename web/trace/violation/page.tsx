@@ -1,4 +1,5 @@
-// A recorded history that is not linearizable: the operation that fits nowhere, and the order that it doesn't fit into.
+// The page for a non-linearizable history. It shows the operation that cannot be linearized, and the longest legal
+// order of the earlier operations.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
@@ -116,7 +117,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
 
 const STEPS = 10;
 
-/** Lists the order backwards, from the operation that fits nowhere. */
+/** Lists the order backwards, from the operation that cannot be linearized. */
 function LegalOrder({
   picture: { order, orderLength, initialState },
   misfit,
@@ -124,7 +125,7 @@ function LegalOrder({
 }: {
   readonly picture: ViolationPicture;
   readonly misfit: PicturedOperation;
-  /** Takes a position in the order; 0 means the operation that has none. */
+  /** Selects the operation at a position in the order. 0 selects the operation that cannot be linearized. */
   readonly goTo: (place: number) => void;
 }): JSX.Element {
   const [isLong, setLong] = useState(false);
@@ -169,7 +170,7 @@ function factsOf({ from, to, lines, place, isBlocked }: PicturedOperation, pictu
   ];
 }
 
-/** Histories often number their processes. */
+/** Prefixes a numeric process ID with "process". */
 function processLabel(process: string): string {
   return /^\d+$/.test(process) ? `process ${process}` : process;
 }
