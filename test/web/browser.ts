@@ -24,7 +24,7 @@ export const skip = chromiumPath === undefined ? "needs Chromium: install it, or
 
 /** Launches headless Chromium with background networking disabled. The caller must close it. */
 export function openBrowser(): Promise<Browser> {
-  if (chromiumPath === undefined) throw new Error("there is no Chromium");
+  if (chromiumPath === undefined) throw new Error("Chromium was not found");
   const args = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic"];
   return chromium.launch({ executablePath: chromiumPath, args });
 }

@@ -22,7 +22,7 @@ function forSeeds(check: (random: Prng) => void): void {
 /** HTML's newline normalization. */
 const inTextarea = (text: string): string => text.replace(/\r\n?/g, "\n");
 
-test("an edit changes only the bytes that were typed", () => {
+test("the value editor changes only the bytes that were edited", () => {
   const notations = new Set<string>();
   forSeeds((random) => {
     const value = generatedValue(random);
@@ -40,7 +40,7 @@ test("a new line in a CRLF value ends with CRLF", () => {
   assert.equal(bytesOfDraft({ ...draft, text: `${draft.text}c=3\n` }), "a=1\r\nb=2\r\nc=3\r\n");
 });
 
-test("the name of a key has nothing invisible, and can be typed to find it", () => {
+test("a displayed key name has no invisible characters, and unescapes to the original key", () => {
   assert.equal(nameOf("bin/tenant/\x00\x01"), "bin/tenant/\\x00\\x01");
   assert.equal(nameOf(`${bytesOf("é\u202e")}\\ `), "é\\xe2\\x80\\xae\\\\\\x20");
   forSeeds((random) => {
@@ -75,7 +75,7 @@ function generatedTokens(random: Prng, depth = 0): readonly Bytes[] {
   return [isObject ? "{" : "[", ...members.flat(), isObject ? "}" : "]"];
 }
 
-test("indented JSON has the same numbers, names and order", () => {
+test("indentedJson preserves numbers, duplicate names and member order", () => {
   const written = '{\n  "price": 1.10,\n  "a": [\n    1e400,\n    {}\n  ],\n  "a": 2\n}';
   assert.equal(indentedJson('{"price":1.10,"a":[1e400,{}],"a":2}'), written);
   assert.deepEqual([indentedJson('{"a":}'), indentedJson("[".repeat(9999) + "]".repeat(9999))], [undefined, undefined]);
@@ -87,7 +87,7 @@ test("indented JSON has the same numbers, names and order", () => {
   });
 });
 
-test("different values never look equal in a summary of changes", () => {
+test("changesBetween never shows two different values as equal", () => {
   assert.deepEqual(changesBetween('{"a":1.10}', '{"a":1.1}'), [{ field: "a", before: "1.10", after: "1.1" }]);
   forSeeds((random) => {
     const generate = () => (random.chance(0.5) ? generatedValue(random) : generatedTokens(random).join(""));

@@ -49,7 +49,7 @@ async function openPage(member: number | string = 0, { width = 1440, height = 90
   return page;
 }
 
-test("a new cluster: what it survives, and the command for a first key", { skip }, async () => {
+test("an empty cluster's web UI shows its fault tolerance and an example put", { skip }, async () => {
   const page = await openPage();
   await page.getByRole("heading", { name: "All 3 members are up. The cluster tolerates one failure." }).waitFor();
   await page.getByText("put greeting hello").waitFor();
@@ -58,7 +58,7 @@ test("a new cluster: what it survives, and the command for a first key", { skip 
   await page.close();
 });
 
-test("by keyboard alone: create a key, change it, and go through its history", { skip }, async () => {
+test("a key can be created and edited, and its history browsed, with only the keyboard", { skip }, async () => {
   const page = await openPage();
   // Simulate a slow machine, on which the user types before the next frame is drawn.
   await page.addInitScript("requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000)");
@@ -92,7 +92,7 @@ test("by keyboard alone: create a key, change it, and go through its history", {
   await page.close();
 });
 
-test("a value that has changed meanwhile is not overwritten", { skip }, async () => {
+test("the value editor does not overwrite a concurrent change", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("shared", "1");
   const page = await openPage();
@@ -142,7 +142,7 @@ test("replacing valid JSON with invalid JSON needs a confirmation", { skip }, as
   await client.delete("settings");
 });
 
-test("keys and values are text, never markup; other bytes are shown as such", { skip }, async () => {
+test("keys and values are never rendered as HTML, and binary values are shown in hex", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("<b>bold</b>", "<img src=x onerror=alert(1)>");
   await client.put("picture", Uint8Array.of(0x89, 0x50, 0x4e, 0x47));
@@ -155,7 +155,7 @@ test("keys and values are text, never markup; other bytes are shown as such", { 
   await page.close();
 });
 
-test("an edit keeps every other byte, and the key's lease", { skip }, async () => {
+test("editing a value preserves its other bytes and the key's lease", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   const { id } = await client.grantLease(3600);
   const random = new Prng(1);
@@ -229,7 +229,7 @@ test("a long list is one tab stop, and the focus survives saving, deleting and c
   await client.delete("list/", { prefix: true });
 });
 
-test("a watch shows the changes below its prefix, newest first, and no others", { skip }, async () => {
+test("the live view shows only changes under its prefix, newest first", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   const page = await openPage();
   await page.getByRole("searchbox").fill("jobs/");
@@ -251,7 +251,7 @@ test("a watch shows the changes below its prefix, newest first, and no others", 
   await page.close();
 });
 
-test("the backup is a snapshot that has the keys and can be restored", { skip }, async () => {
+test("the web UI downloads a snapshot that contains the keys and can be restored", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("precious", "must be in the backup");
   const page = await openPage();
@@ -272,7 +272,7 @@ test("the backup is a snapshot that has the keys and can be restored", { skip },
   await page.close();
 });
 
-test("a lock shows its holder and its waiter, and a lease its time left", { skip }, async () => {
+test("the web UI shows a lock's holder and waiter, and a lease's remaining TTL", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   const lease = await client.grantLease(500);
   await client.put("session", "open", { lease: lease.id });
@@ -299,7 +299,7 @@ test("a lock shows its holder and its waiter, and a lease its time left", { skip
   await client.revokeLease(lease.id);
 });
 
-test("behind 250 leases, every member shows the lock, and the lease that ends next", { skip }, async () => {
+test("with 250 other leases, every member shows the lock and the next lease to expire", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   const leases = await Promise.all(Array.from({ length: 250 }, () => client.grantLease(7200)));
   const next = await client.grantLease(3600);
@@ -407,7 +407,7 @@ async function handOver(page: Page, name: string): Promise<void> {
   }
 }
 
-test("from a follower's page: add a member, promote it, remove it, transfer leadership", { skip }, async () => {
+test("a follower's web UI can add, promote and remove a member, and transfer leadership", { skip }, async () => {
   const page = await openPage();
   const follower = (await leaderSince(page, 0)).name === "m1" ? 1 : 0;
   await page.goto(`${cluster.clientUrls[follower]}/ui/`);
@@ -437,7 +437,7 @@ test("from a follower's page: add a member, promote it, remove it, transfer lead
   await page.close();
 });
 
-test("without a majority: the last known locks, and no offer to write", { skip }, async () => {
+test("without a quorum, the web UI shows the last known locks and hides write actions", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   const { id } = await client.grantLease(3600);
   await client.put(`locks/backup/${id.toString(16)}`, "", { lease: id });
@@ -456,7 +456,7 @@ test("without a majority: the last known locks, and no offer to write", { skip }
   await page.close();
 });
 
-test("a killed member is named, and what still works; the last seconds open as a trace", { skip }, async () => {
+test("the web UI reports a killed member, and opens the last 30 s as a trace", { skip }, async () => {
   const page = await openPage(1);
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   await whileSuspended([cluster.pid ?? assert.fail()], async () => {
@@ -481,7 +481,7 @@ test("a killed member is named, and what still works; the last seconds open as a
   await page.close();
 });
 
-test("with users: nothing without signing in, and then what the user may see", { skip }, async () => {
+test("with authentication, the web UI requires sign-in and shows only permitted data", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.auth.addUser("root", { password: "secret" });
   await client.auth.grantRole("root", "root");
@@ -529,7 +529,7 @@ test("with users: nothing without signing in, and then what the user may see", {
   await page.close();
 });
 
-test("a member as `keelson serve` starts it: its page reads, and the member refuses it everything else", {
+test("with the default `keelson serve` flags, the web UI is read-only and the member rejects its writes", {
   skip,
 }, async () => {
   await using alone = await Cluster.start({ product: "keelson" });

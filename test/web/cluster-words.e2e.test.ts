@@ -51,7 +51,7 @@ test("the headline says how many more failures the cluster tolerates", () => {
   assert.equal(said("LFFl"), "All 3 members are up. The cluster tolerates one failure.");
 });
 
-test("a difference names the fields that changed, or the place in a text", () => {
+test("changesBetween reports the changed JSON fields, or the changed part of a text", () => {
   const changes = (before: string | undefined, after: string) =>
     changesBetween(before === undefined ? undefined : bytesOf(before), bytesOf(after));
   assert.deepEqual(changes('{"a":1,"b":{"c":2},"d":3}', '{"a":1,"b":{"c":5},"e":4}'), [
@@ -98,7 +98,7 @@ function store(keys: readonly string[]): { readonly calls: MemberCalls; read: nu
   return counted;
 }
 
-test("a level of the tree passes over large groups, and ends after a hundred rows", async () => {
+test("the key tree collapses large groups, and loads about 100 rows at a time", async () => {
   const many = Array.from({ length: 5000 }, (_, number) => `carts/${number}`);
   const flat = Array.from({ length: 300 }, (_, number) => `metric-${String(number).padStart(3, "0")}`);
   const { calls, ...counted } = store([...many, "config/a", "config/b", "alone", "dir/", ...flat]);
@@ -114,7 +114,7 @@ test("a level of the tree passes over large groups, and ends after a hundred row
   assert.deepEqual([all.rows.length, all.remaining], [304, 0]);
 });
 
-test("a restricted user's tree has every key of its ranges, and no other", async () => {
+test("a restricted user's key tree contains exactly the permitted keys", async () => {
   const many = Array.from({ length: 150 }, (_, number) => `b/${100 + number}`);
   const read = [
     { from: "a/one", end: "a/one\0" },
@@ -137,6 +137,6 @@ test("a restricted user's tree has every key of its ranges, and no other", async
   );
 });
 
-test("the end of a prefix", () => {
+test("endOf returns the exclusive range end for a prefix", () => {
   assert.deepEqual([endOf("a"), endOf("a\xff"), endOf("\xff"), endOf("")], ["b", "b", "\0", "\0"]);
 });

@@ -17,7 +17,7 @@ async function visit(hash: string, options: BrowserContextOptions = {}): Promise
 const headline = (page: Page, name: RegExp) => page.getByRole("heading", { level: 1, name }).waitFor();
 const click = (page: Page, name: string) => page.getByRole("button", { name }).click();
 
-test("the first screen leads to lesson 1, which notices a crash and survives a reload", { skip }, async () => {
+test("lesson 1 starts from the welcome panel, detects a changed run, and survives a reload", { skip }, async () => {
   const page = await visit("");
   await page.getByRole("heading", { name: /This is Raft/ }).waitFor();
   await click(page, "Start lesson 1");
@@ -43,7 +43,7 @@ test("the first screen leads to lesson 1, which notices a crash and survives a r
   await page.context().close();
 });
 
-test("an open question has no suggestions, branches or verdicts around it", { skip }, async () => {
+test("an unanswered lesson question hides suggestions, branches and verdicts", { skip }, async () => {
   const page = await visit("#lesson=log-repair&question=2&at=3000");
   await headline(page, /What happens to kiwi and plum/);
   await page.locator(".entry", { hasText: "k0=kiwi" }).first().waitFor();
@@ -55,7 +55,7 @@ test("an open question has no suggestions, branches or verdicts around it", { sk
   await page.context().close();
 });
 
-test("the fencing lesson ends with the late write drawn as without effect", { skip }, async () => {
+test("the fencing lesson marks the late write as having no effect", { skip }, async () => {
   const page = await visit("#lesson=fencing&question=2&answer=2&at=5070");
   await page.getByText("Correct.").waitFor();
   await page.getByText("no effect", { exact: true }).first().waitFor();

@@ -57,7 +57,7 @@ async function reload(playground: Playground): Promise<{ readonly playground: Pl
 }
 
 for (const lesson of lessons) {
-  test(`${lesson.name} plays each caption, and stops at each question and each outcome`, () => {
+  test(`the ${lesson.name} lesson shows each caption, and pauses at each question and outcome`, () => {
     const playground = newPlayground();
     const run = LessonRun.begin(playground, lesson);
     for (const [index, { story, at, until }] of lesson.questions.entries()) {
@@ -72,7 +72,7 @@ for (const lesson of lessons) {
   });
 }
 
-test("no control shows a moment after an open question", () => {
+test("no playback control can move past an unanswered lesson question", () => {
   const playground = newPlayground();
   const run = LessonRun.begin(playground, election);
   const controls = [
@@ -93,7 +93,7 @@ test("no control shows a moment after an open question", () => {
   assert.deepEqual([playground.at, playground.isFutureHidden], [3000, false]);
 });
 
-test("the explanation stays while the visitor steps back through the outcome", () => {
+test("a lesson's explanation remains visible while the user steps backwards", () => {
   const playground = newPlayground();
   const run = LessonRun.begin(playground, election);
   run.skip();
@@ -104,7 +104,7 @@ test("the explanation stays while the visitor steps back through the outcome", (
   assert.equal(run.phase, "explanation");
 });
 
-test("a changed run takes no answer, and leads back to the question", () => {
+test("a lesson ignores answers after the run is changed, and can return to the question", () => {
   const playground = newPlayground();
   const run = LessonRun.begin(playground, election);
   playOut(playground);
@@ -121,7 +121,7 @@ test("a changed run takes no answer, and leads back to the question", () => {
   assert.deepEqual([LessonRun.of(playground)?.phase, playground.plan.acts], ["question", election.plan.acts]);
 });
 
-test("a reload keeps the question, the answer and the visitor's changes", async () => {
+test("reloading a lesson preserves the question, the answer and the user's changes", async () => {
   const figure8 = lessons.find(({ name }) => name === "figure-8");
   assert.ok(figure8 !== undefined);
   const playground = newPlayground();
@@ -142,7 +142,7 @@ test("a reload keeps the question, the answer and the visitor's changes", async 
   assert.equal(changed.playground.at, playground.at);
 });
 
-test("the lessons' links of earlier versions open them, and unknown parts are named", async () => {
+test("lesson links from earlier versions still open, and unknown parameters are reported", async () => {
   for (const name of ["election", "split-vote", "log-repair", "figure-8", "stale-read", "fencing"]) {
     const { progress, plan, misread } = await readLink(`#lesson=${name}`);
     assert.deepEqual([progress?.lesson.name, progress?.question, plan, misread], [name, 0, progress?.lesson.plan, []]);

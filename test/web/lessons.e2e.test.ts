@@ -182,7 +182,7 @@ const proofs: Readonly<Record<string, (first: Moments, second: Moments) => void>
 };
 
 for (const lesson of lessons) {
-  test(`the lesson ${lesson.name} shows what it says`, () => {
+  test(`the text of the ${lesson.name} lesson matches its trace`, () => {
     const times = lesson.questions.flatMap(({ story, at, until }) => [...story.map((each) => each.at), at, until]);
     assert.deepEqual(
       times,

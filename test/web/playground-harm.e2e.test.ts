@@ -30,7 +30,7 @@ function run({ plan }: Demonstration, bug: string | undefined) {
   );
   switchOn(bug, (error) => stepped.tolerate(error));
   stepped.runTo(UNTIL_MS);
-  assert.equal(stepped.violation, undefined, "the run goes on to its end");
+  assert.equal(stepped.violation, undefined, "the run must not stop at a violation");
   return { recording, readings };
 }
 
@@ -119,14 +119,14 @@ const proofs: Readonly<Record<string, Proof>> = {
   },
 };
 
-test("every planted bug has a run of five members", () => {
+test("every injected bug has a five-member demonstration", () => {
   assert.deepEqual(
     demonstrations.map(({ bug, plan }) => [bug, plan.opened?.settings.voters.length]),
     plantedBugs.map(({ name }) => [name, 5]),
   );
 });
 
-test("a link of 0.1.0, whose run ended at the broken rule, has the same events up to there", () => {
+test("continuing past a violation leaves the earlier events unchanged, as links from 0.1.0 require", () => {
   const nodes = ["n1"];
   const decisions = [{ type: "crash", at: 1200, node: "n1", downMs: 10 }] as const;
   const scenario = { seed: "1", settings: { ...defaultSettings, nodes, voters: nodes }, liveness: false, decisions };
@@ -160,7 +160,7 @@ for (const demonstration of demonstrations) {
     }
   }
 
-  test(`${bug}: the run with the bug goes past the broken rule, to ${promised}`, () => {
+  test(`${bug}: with the bug, the run continues past the violation and ends in ${promised}`, () => {
     const result = run(demonstration, bug);
     const { recording } = result;
     const { event: end } = momentAt(recording, demonstration.withBug.at(-1)?.[0] ?? 0);
@@ -177,7 +177,7 @@ for (const demonstration of demonstrations) {
     assertSteps(result, "withBug");
   });
 
-  test(`${bug}: the same run without the bug breaks no rule, and does no harm`, () => {
+  test(`${bug}: without the bug, the same run has no violations and is linearizable`, () => {
     const result = run(demonstration, undefined);
     const { recording } = result;
     assert.deepEqual([recording.violations, harmsOf(recording)], [[], []]);

@@ -6,7 +6,7 @@ import { formatLink, readLink } from "../../web/playground/link.ts";
 
 const put = (value: string, at = 900): Act => ({ verb: "put", args: ["a1", "k0", value], at });
 
-test("a short link can be read", async () => {
+test("a short playground link is human-readable", async () => {
   const acts: readonly Act[] = [
     { verb: "crash", args: ["a3"], at: 1060 },
     { verb: "cut", args: ["a1+a2"], at: 2210.5 },
@@ -15,7 +15,7 @@ test("a short link can be read", async () => {
   assert.equal(link, "#seed=112&at=3010&do=crash:a3@1060,cut:a1+a2@2210.5&v=0.1.0");
 });
 
-test("any text survives the way through a link", async () => {
+test("special characters round-trip through a playground link", async () => {
   for (const value of ["a,b@1:c&d=e#f%", "<img src=x onerror=alert(1)>", "ü→😀", "", "a+b>c"]) {
     const act = put(value);
     assert.deepEqual(parseAct(formatAct(act)), act);
@@ -26,7 +26,7 @@ test("any text survives the way through a link", async () => {
   }
 });
 
-test("many acts are compressed", async () => {
+test("a playground link with many actions is compressed", async () => {
   const acts = Array.from({ length: 200 }, (_, place) => put(`value ${place}`, place));
   const link = await formatLink({ plan: { seed: "1", size: 5, acts }, at: 1 }, "0.1.0");
   assert.match(link, /&z=/);
@@ -34,7 +34,7 @@ test("many acts are compressed", async () => {
   assert.deepEqual((await readLink(link)).plan.acts, acts);
 });
 
-test("what can't be read is named, and the rest is kept", async () => {
+test("readLink reports unrecognized parts of a link, and keeps the rest", async () => {
   const { plan, at, misread } = await readLink("#seed=3&members=99&at=x&do=crash:a1@5,explode:a1@6,crash:../x@7&z=!!");
   assert.deepEqual([plan.seed, plan.size, at], ["3", 5, 0]);
   assert.deepEqual(plan.acts, [{ verb: "crash", args: ["a1"], at: 5 }]);

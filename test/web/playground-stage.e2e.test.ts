@@ -27,7 +27,7 @@ function shown(plan: Plan, at: number): { readonly recording: Recording; readonl
   return { recording, moment: momentAt(recording, at, readings) };
 }
 
-test("housekeeping entries share a folded column, and the others keep their indexes", () => {
+test("internal log entries share a collapsed column, and other entries keep their indexes", () => {
   const { view } = shown(planOf("put:a3:k0:fig@1500 put:a3:k0:kiwi@1600 put:a3:k0:lime@1700"), 1900).moment;
   const numbers = (width: number) =>
     columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(numbersOf);
@@ -37,7 +37,7 @@ test("housekeeping entries share a folded column, and the others keep their inde
   assert.deepEqual(numbers(200), ["1–9", "10", "11"]);
 });
 
-test("every entry that a sentence can count is in one column, in every lesson and at every width", () => {
+test("every log entry is in exactly one column, in every lesson and at every width", () => {
   for (const { name, plan, questions } of lessons) {
     const until = questions.at(-1)?.until ?? 0;
     const { recording, moment } = shown(plan, until);
@@ -65,7 +65,7 @@ test("a spare machine is drawn only once it is a member", () => {
   assert.deepEqual(shown(plan, 600).moment.members, ["n1", "n2", "n3", "n5"]);
 });
 
-test("a lost disk holds no log, and the suggestions lead back to five voters", () => {
+test("after a disk is erased, its log is hidden and the suggested actions restore five voters", () => {
   let plan = planOf("wipe:a1@1500");
   assert.equal(shown(plan, 1500).moment.view.replicas["a1"]?.log, undefined);
   const labels = [2000, 2500, 4000].map((at) => {
@@ -78,7 +78,7 @@ test("a lost disk holds no log, and the suggestions lead back to five voters", (
   assert.deepEqual(shown(plan, 4500).moment.voters.toSorted(), ["a2", "a3", "a4", "a5", "a6"]);
 });
 
-test("the loss of a disk is refused with a reason where the simulator would pass over it", () => {
+test("the playground rejects erasing a disk exactly when the simulator would skip it", () => {
   for (const acts of ["wipe:a1@1500", "wipe:a1@1500 wipe:a2@1600"]) {
     const plan = planOf(acts);
     const wipe = actsOn("a3", shown(plan, 2000).moment, plan.acts).find(({ label }) => label === "Erase its disk");
@@ -87,7 +87,7 @@ test("the loss of a disk is refused with a reason where the simulator would pass
   }
 });
 
-test("a client that gave up has no answer", () => {
+test("a timed-out request is shown with an unknown outcome, and not counted as a response", () => {
   const { recording, moment } = shown(planOf("put:a3:k0:fig@900 cut:a3@1100 put:a3:k0:kiwi@1110"), 3000);
   assert.deepEqual(
     requestsAt(recording, moment.event).map(({ text, member, answer }) => [text, member, answer]),
@@ -99,7 +99,7 @@ test("a client that gave up has no answer", () => {
   assert.equal(answersAt(recording, moment.event), 1);
 });
 
-test("a paused member is not called down", () => {
+test("the headline distinguishes a paused member from a crashed one", () => {
   const { recording, moment } = shown(planOf("pause:a3@1000 crash:a2@1000"), 3000);
   assert.equal(plainText(headline(recording, moment.event).detail ?? []), "a2 is down. a3 is paused.");
 });

@@ -38,7 +38,7 @@ async function savedFile(page: Page): Promise<{ readonly text: string; readonly 
   return { text, traceHash: /Trace hash (\w+)/.exec(text)?.[1] };
 }
 
-test("an election begins by itself, and can be stepped through and back", { skip }, async () => {
+test("the playground plays an election automatically, and can step back and forth", { skip }, async () => {
   const playing = await visit();
   await titleOf(playing, /a3 leads/);
   await playing.context().close();
@@ -60,7 +60,7 @@ test("an election begins by itself, and can be stepped through and back", { skip
   await page.context().close();
 });
 
-test("a link that is entered while the run plays is not overwritten by the page's own", { skip }, async () => {
+test("a URL entered during playback is not overwritten by the playground", { skip }, async () => {
   const page = await visit();
   await page.waitForFunction("/&v=/.test(location.hash)");
   // On a busy machine the page's timer can run between the change of the address and its event.
@@ -79,7 +79,7 @@ async function branchesOf(page: Page): Promise<readonly string[]> {
   return texts.map((text) => text.replace("\n", ": "));
 }
 
-test("an act begins a branch, and taking it back another one", { skip }, async () => {
+test("an action creates a branch, and undoing it restores the original run", { skip }, async () => {
   const page = await visit("#seed=1&at=1000");
   await page.getByRole("button", { name: "Crash a3" }).click();
   await member(page, "a3", /down/);
@@ -92,7 +92,7 @@ test("an act begins a branch, and taking it back another one", { skip }, async (
   await page.context().close();
 });
 
-test("a stroke across several links cuts them, in one branch", { skip }, async () => {
+test("dragging across several network links cuts them all in one branch", { skip }, async () => {
   const page = await visit("#seed=1&at=1000");
   await member(page, "a3", /leads/);
   const network = await page.locator("svg.network").boundingBox();
@@ -131,7 +131,7 @@ test("a link gives the same run in another browser and in Node", { skip }, async
   await second.context().close();
 });
 
-test("a saved scenario replays to the same hash, and opens with the visitor's acts", { skip }, async () => {
+test("a saved scenario replays to the same hash, and reopens with the user's actions", { skip }, async () => {
   const page = await visit("#seed=2&at=1500&do=put:a1:k0:fig@1000,crash:a2@1200");
   await member(page, "a2", /down/);
   const { text, traceHash } = await savedFile(page);
@@ -149,7 +149,7 @@ test("a saved scenario replays to the same hash, and opens with the visitor's ac
   await other.context().close();
 });
 
-test("a link of another version says so, also on a phone, and runs only if the visitor agrees", { skip }, async () => {
+test("a link from another version runs only after confirmation, including on a phone", { skip }, async () => {
   const page = await visit("#seed=1&at=1000&v=0.0.7", { viewport: { width: 390, height: 844 } });
   await page
     .getByRole("dialog")
@@ -168,7 +168,7 @@ test("a link of another version says so, also on a phone, and runs only if the v
 
 const row = (page: Page, name: string) => page.locator(`[data-row="${name}"]`);
 
-test("each planted bug ends in harm that is marked on the stage, and a switch shows the run without it", {
+test("each injected bug causes a failure that the playground highlights, and that disappears without the bug", {
   skip,
 }, async () => {
   const page = await visit("#seed=1&at=100", { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" });
@@ -192,7 +192,7 @@ test("each planted bug ends in harm that is marked on the stage, and a switch sh
   await page.context().close();
 });
 
-test("a run with a planted bug survives a reload, and is saved without the bug", { skip }, async () => {
+test("a run with an injected bug survives a reload, and is saved without the bug", { skip }, async () => {
   const page = await visit("#seed=1&at=100", { reducedMotion: "reduce" });
   await page.getByRole("button", { name: "Break it" }).click();
   await page.getByRole("button", { name: /^Commit an entry/ }).click();
@@ -212,7 +212,7 @@ test("a run with a planted bug survives a reload, and is saved without the bug",
   await page.context().close();
 });
 
-test("the stage shows timers, votes, stored values, and a write without effect", { skip }, async () => {
+test("the playground shows timers, votes, stored values, and a write that had no effect", { skip }, async () => {
   const page = await visit("#seed=1&at=100");
   await row(page, "a3").getByText("450 ms").waitFor();
   await page.evaluate("location.hash = '#seed=1&at=620'");
@@ -231,7 +231,7 @@ test("the stage shows timers, votes, stored values, and a write without effect",
   await page.context().close();
 });
 
-test("lost disks are empty, and the loss of a third one is refused without a branch", { skip }, async () => {
+test("an erased disk shows no log, and erasing a majority of the disks is rejected", { skip }, async () => {
   const link = "#seed=1&at=2000&do=wipe:a1@1500,wipe:a2@1600";
   const page = await visit(link);
   await row(page, "a1").getByText("disk lost").waitFor();
@@ -245,7 +245,7 @@ test("lost disks are empty, and the loss of a third one is refused without a bra
   await page.context().close();
 });
 
-test("keelson playground FILE opens the file, served under a strict policy", { skip }, async () => {
+test("`keelson playground FILE` opens the file under a strict content security policy", { skip }, async () => {
   const file = path.join(directory, "given #1 100%.scenario");
   const decisions = [{ type: "crash", at: 700, node: "a1", downMs: 100 }];
   const settings = { nodes: ["a1", "a2", "a3"], safetyMs: 2000 };
@@ -266,7 +266,7 @@ test("keelson playground FILE opens the file, served under a strict policy", { s
   }
 });
 
-test("a phone shows all of it in one column", { skip }, async () => {
+test("the playground fits a phone screen without horizontal scrolling", { skip }, async () => {
   const page = await visit("#seed=1&at=1000", { viewport: { width: 390, height: 844 }, hasTouch: true });
   await member(page, "a3", /leads/);
   await keepPicture(page, "playground-narrow");

@@ -20,7 +20,7 @@ for (const file of ["index.html", "trace.html"]) {
   });
 }
 
-test("all that the playground loads is under 300 KB gzipped", { skip }, async (t) => {
+test("the playground's assets total less than 300 KB gzipped", { skip }, async (t) => {
   const page = await newPage({ viewport: { width: 1440, height: 900 } });
   const files: URL[] = [];
   page.on("request", (request) => request.url().startsWith("file:") && files.push(new URL(request.url())));

@@ -13,7 +13,7 @@ import { recordingOf } from "../lab/explain/recordings.ts";
 const recording = new Recording();
 simulateSeed("1", { voters: 3, trace: (event) => recording.add(event) });
 
-test("the number of messages and operations in a range, with and without a search", () => {
+test("the message and operation indexes count a time range correctly, with and without a search", () => {
   const messages = new MessageIndex(recording);
   const operations = new OperationIndex(recording);
   const found = new Uint8Array(recording.eventCount + 1);
@@ -38,7 +38,7 @@ test("the number of messages and operations in a range, with and without a searc
   assert.ok(messages.count({ from: 0, to: recording.endMs }, found) < messages.count({ from: 0, to: recording.endMs }));
 });
 
-test("steps and elections follow the messages, not the runner's belief about the leader", () => {
+test("trace navigation uses roles inferred from messages, not the course runner's guess of the leader", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
   const roles = ["follower", "leader", "follower"] as const;
   for (const role of roles) run.event({ type: "state", at: 2, replica: "0000", role });

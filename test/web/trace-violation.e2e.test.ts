@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { checkRecorded, pictureOf, readHistory } from "../../src/lab/checker/index.ts";
 import { layoutOf, timeTexts } from "../../web/trace/violation/layout.ts";
 
-test("operations are as wide as their words, and take effect in their order between call and return", () => {
+test("the history diagram fits each label, and orders linearization points between call and return", () => {
   const calls = [
     { process: "a", f: "write", value: 1, call: 0, return: 10 },
     { process: "b", f: "write", value: 2, call: 1, return: 9 },
@@ -29,12 +29,12 @@ test("operations are as wide as their words, and take effect in their order betw
   }
 });
 
-test("times are rounded, but never until two of them read the same", () => {
+test("time labels are rounded only as far as they remain distinct", () => {
   assert.deepEqual(timeTexts([5, 42.69151466974592]), ["5", "42.692"]);
   assert.deepEqual(timeTexts([0.00011, 0.00012, 1 / 3]), ["0.00011", "0.00012", "0.33333"]);
 });
 
-test("a value is called never written only if no operation can have written it", () => {
+test("a value is reported as never written only if no operation could have written it", () => {
   const remarkOf = (...calls: readonly object[]): string | undefined => {
     const timed = calls.map((call, place) => ({
       process: "a",

@@ -127,7 +127,7 @@ const title = (page: Page, text: string | RegExp) => page.getByRole("heading", {
 const cursor = (page: Page) => page.getByRole("slider").getAttribute("aria-valuenow");
 
 for (const file of [plain, packed]) {
-  test(`${path.basename(file)} opens as a whole, with what is worth a look`, { skip }, async () => {
+  test(`${path.basename(file)} opens on an overview with its notable moments`, { skip }, async () => {
     const { page, errors } = await open([file]);
     await title(page, WHOLE);
     await keepPicture(page, `trace-whole-${path.extname(file).slice(1)}`);
@@ -137,7 +137,7 @@ for (const file of [plain, packed]) {
   });
 }
 
-test("without a file the page offers an example", { skip }, async () => {
+test("without a file, the trace viewer offers an example", { skip }, async () => {
   const { page, errors } = await open([]);
   await title(page, "Open a trace");
   await assertAccessible(page);
@@ -150,7 +150,7 @@ test("without a file the page offers an example", { skip }, async () => {
   assert.deepEqual(errors, []);
 });
 
-test("keys step through events and elections, and the address keeps the place", { skip }, async () => {
+test("shortcuts step through events and elections, and the URL stores the position", { skip }, async () => {
   const { page, errors } = await open([plain]);
   await title(page, WHOLE);
   for (let election = 1; election <= 6; election++) await page.keyboard.press("e");
@@ -175,7 +175,7 @@ test("keys step through events and elections, and the address keeps the place", 
   assert.deepEqual(errors, []);
 });
 
-test("a search finds events by member and type, and stepping follows it", { skip }, async () => {
+test("a search finds events by member and type, and stepping visits the matches", { skip }, async () => {
   const { page } = await open([plain]);
   await title(page, WHOLE);
   await page.keyboard.press("/");
@@ -191,7 +191,7 @@ test("a search finds events by member and type, and stepping follows it", { skip
   await keepPicture(page, "trace-search");
 });
 
-test("a damaged file names its line and the reason, and shows what precedes it", { skip }, async () => {
+test("a corrupt trace reports the line and the reason, and shows the earlier events", { skip }, async () => {
   const lines = readFileSync(plain, "utf8").split("\n");
   lines[9_999] = '{"type":"heal","at":<script>alert(1)</script>}';
   const damaged = path.join(directory, "damaged.jsonl");
@@ -207,7 +207,7 @@ test("a damaged file names its line and the reason, and shows what precedes it",
   assert.deepEqual(errors, []);
 });
 
-test("a broken rule opens at its cause, and several runs are listed with their verdicts", { skip }, async () => {
+test("a trace with a violation opens at its cause, and runs are listed with verdicts", { skip }, async () => {
   const broken = path.join(directory, "broken.jsonl");
   const lines = readFileSync(plain, "utf8").split("\n").slice(0, 5000);
   const last = JSON.parse(lines.at(-1) ?? "");
@@ -228,7 +228,7 @@ test("a broken rule opens at its cause, and several runs are listed with their v
   assert.deepEqual(errors, []);
 });
 
-test("hidden heartbeats and operations that don't fit are counted", { skip }, async () => {
+test("the trace viewer counts hidden heartbeats and operations that don't fit", { skip }, async () => {
   const run = elected();
   for (let beat = 1; beat <= 3; beat++) run.peer(1 + beat / 10, "0000", "0001", { more: { entries: [] } });
   const answers = Array.from({ length: 18 }, () => run.ask(2, "get", { to: "0000" }));
@@ -242,7 +242,7 @@ test("hidden heartbeats and operations that don't fit are counted", { skip }, as
   assert.deepEqual(errors, []);
 });
 
-test("two runs are compared at their first difference, also if one ends early", { skip }, async () => {
+test("two runs are compared at their first difference, even if one ends early", { skip }, async () => {
   const { page, errors } = await open([
     courseTrace("one.jsonl", elected().elect(2, "0001", ["0002", "0003"], { term: 2 })),
     courseTrace("other.jsonl", elected().elect(3, "0004", ["0002", "0003"], { term: 2 })),
@@ -331,10 +331,10 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   const steps = await page.locator(".steps").first().getByRole("button").allTextContents();
   assert.ok(
     cause.steps.every(({ text }, place) => steps[place]?.startsWith(plainText(text))),
-    "a step begins with its words",
+    "each step starts with the text from the diagnosis",
   );
   const clients = texts.filter(({ text }) => text === "0015");
-  assert.ok((clients.at(-1)?.order ?? 0) > lastStroke, "no line is drawn over a client's words");
+  assert.ok((clients.at(-1)?.order ?? 0) > lastStroke, "no line is drawn over a client's label");
 
   const headings = (painting: Pick<Painting, "texts">) => painting.texts.filter(({ text }) => /^\d\. /.test(text));
   assert.ok(headings({ texts }).length > 1);
@@ -347,7 +347,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   assert.deepEqual(errors, []);
 });
 
-test("a busy machine is named above the verdict", { skip }, async () => {
+test("the trace viewer warns about an overloaded machine above the verdict", { skip }, async () => {
   const run = elected().event({ type: "annotation", at: 3, text: "late", lateness: { totalMs: 900, longestMs: 900 } });
   const { page } = await open([courseTrace("busy.jsonl", judged(run, UNANSWERED))]);
   await page.locator(".failures").waitFor();
@@ -355,7 +355,7 @@ test("a busy machine is named above the verdict", { skip }, async () => {
   await keepPicture(page, "trace-busy");
 });
 
-test("arrows are labelled, a click shows a message's fields, and lanes follow the messages", { skip }, async () => {
+test("message arrows are labelled and clickable, and roles are inferred from messages", { skip }, async () => {
   const run = elected().event({ type: "partition", at: 2, groups: [REPLICAS.slice(0, 2), REPLICAS.slice(2)] });
   run.replicate(3, "0002", ["0003", "0004"], { term: 2 });
   // The runner wrongly records 0000 as a follower, because it tracks only the majority's leader.
@@ -376,7 +376,7 @@ test("arrows are labelled, a click shows a message's fields, and lanes follow th
   assert.deepEqual(errors, []);
 });
 
-test("beside seven lanes, steps and advice are on the first screen; spare machines are no members", {
+test("with seven lanes, the diagnosis is visible without scrolling, and spare machines are marked as non-members", {
   skip,
 }, async () => {
   const replicas = ["n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8"];
@@ -439,7 +439,7 @@ test("apps and services have lanes without Raft state, and a failed test shows i
   assert.deepEqual(errors, []);
 });
 
-test("`keelson trace html` writes one file that asks for nothing, and saves itself again", { skip }, async () => {
+test("`keelson trace html` writes a self-contained page that can be saved again", { skip }, async () => {
   const saved = path.join(directory, "saved.html");
   assert.equal((await runKeelson(["trace", "html", packed, "-o", saved])).status, 0);
   const page = await newPage();
@@ -456,7 +456,7 @@ test("`keelson trace html` writes one file that asks for nothing, and saves itse
   await title(page, WHOLE);
 });
 
-test("`keelson check --html` writes one file that shows what fits nowhere", { skip }, async () => {
+test("`keelson check --html` writes a page that shows the non-linearizable operation", { skip }, async () => {
   const history = path.join(directory, "history.jsonl");
   const calls = [
     { process: "<b>a</b>", f: "write", value: 1, call: 0, return: 4 },
@@ -471,7 +471,7 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
   const asked: string[] = [];
   page.on("request", (request) => asked.push(request.url()));
   await page.goto(pathToFileURL(saved).href);
-  await title(page, "read() -> 7 by b fits nowhere");
+  await title(page, "read() -> 7 by b cannot be linearized");
   await page.getByText("No order that the times allow lets read() -> 7 take effect").waitFor();
   await page.getByText("Called at 5.123, returned at 6, line 4.").waitFor();
   await page.getByText("No operation ever wrote 7.").waitFor();
@@ -484,7 +484,7 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
   assert.deepEqual(asked, [pathToFileURL(saved).href]);
 });
 
-test("`keelson trace view` prints an address that shows the file", { skip }, async () => {
+test("`keelson trace view` prints a URL that shows the file", { skip }, async () => {
   await using command = new RunningProgram(KEELSON, ["trace", "view", "--no-open", plain]);
   await command.prints(/http:\S+\s/, { on: "stderr" });
   const page = await newPage();
@@ -499,7 +499,7 @@ function openReplay(script: string, seed = 1): ReturnType<typeof open> {
   return open(readdirSync(cwd).map((file) => path.join(cwd, file)));
 }
 
-test("a program opens on the key that its error names, or says that it names none", { skip }, async () => {
+test("the app view opens on the key named in the error, or says that no key is named", { skip }, async () => {
   const failingWith = (message: string): string => `
     const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");
     await simulate({}, async (sim) => {
@@ -522,7 +522,7 @@ for (const [name, ...shown] of [
   ["check-then-act", /put "(addresses[^"]+)".*put "\1"/s],
   ["deposed-leader", /holds "controller".*holds "controller"/s, /has lost "controller"/],
 ] as const) {
-  test(`the first screen shows the bug of the program ${name}`, { skip }, async () => {
+  test(`the app view shows the bug in ${name} without scrolling`, { skip }, async () => {
     const program = PROGRAMS.find((each) => each.name === name) ?? assert.fail(name);
     const { value: seed } = await failingSeeds(program, SEEDS_MAX).next();
     const script = `const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");

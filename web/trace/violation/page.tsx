@@ -15,7 +15,7 @@ import { timeTexts } from "./layout.ts";
 
 const KEYS: KeyList = [
   ["← →", "previous, next operation"],
-  ["V", "the operation that fits nowhere"],
+  ["V", "the operation that cannot be linearized"],
   ["P", "larger text, for projectors"],
   ["?", "show these shortcuts"],
 ];
@@ -73,7 +73,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
             <span aria-hidden="true">✕</span> Not linearizable
           </button>
           <h1>
-            <code>{misfit.description}</code> by {processLabel(misfit.process)} fits nowhere
+            <code>{misfit.description}</code> by {processLabel(misfit.process)} cannot be linearized
           </h1>
           <p class="second">
             {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
@@ -135,7 +135,7 @@ function LegalOrder({
     const by = ` by ${processLabel(process)}, then the value is `;
     return { event: place, at: 0, text: [{ strong: `${place} ` }, { code: description }, by, { code: state }] };
   });
-  const last = { event: 0, at: 0, text: [{ code: misfit.description }, " fits nowhere"], isBroken: true };
+  const last = { event: 0, at: 0, text: [{ code: misfit.description }, " cannot be linearized"], isBroken: true };
   return (
     <section>
       <h2>The longest legal order of the earlier operations</h2>
