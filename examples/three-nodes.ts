@@ -8,17 +8,17 @@ const stores = new Map(ids.map((id) => [id, [] as string[]]));
 const network: Message[] = [];
 let now = 0;
 
-/** Does what a node asks for. The order is the contract (docs/reference/raft.md). */
+/** Processes a node's Ready batches. The steps must run in this order (see docs/reference/raft.md). */
 function run(id: string, node: RaftNode): void {
   while (node.hasReady()) {
     const ready = node.ready();
-    network.push(...ready.messages); // 1. they promise nothing durable
+    network.push(...ready.messages); // 1. these may be sent before persisting
     // 2. A real node writes ready.snapshot, ready.entries and ready.hardState to disk here, and syncs if ready.mustSync.
     network.push(...ready.messagesAfterPersist); // 3. votes and acknowledgements
     for (const entry of ready.committedEntries) {
       if (entry.type === "command") stores.get(id)?.push(new TextDecoder().decode(entry.command)); // 4. apply
     }
-    // 5. Only now is the store as new as the reads need it.
+    // 5. Serve reads only after the committed entries have been applied.
     for (const read of ready.readStates) console.log(`${id} may serve ${read.context}: ${stores.get(id)}`);
     node.advance(ready); // 6.
   }
@@ -43,7 +43,7 @@ for (; leader() === undefined; now += 100) {
 console.log(`${leader()?.leader} leads term ${leader()?.term}`);
 
 leader()?.propose(new TextEncoder().encode("hello"), now);
-leader()?.readIndex("the first read", now); // a read of its own needs a name of its own
+leader()?.readIndex("the first read", now); // each read needs a unique context
 settle();
 find((node) => node.role === "follower")?.readIndex("the second read", now);
 settle();

@@ -33,7 +33,7 @@ function sendAppend({ id, nextIndex }: Follower): void {
 // ---- A follower stores.
 
 export function handleAppendEntries(append: Received<AppendEntries>): void {
-  // §5.1, step `step-down`: this sender has been replaced. It learns that from the term in the refusal.
+  // §5.1, step `step-down`: this sender has been replaced. It learns that from the term in the rejection.
   if (append.term < voting.currentTerm) return refuse(append);
 
   // §5.2, step `stable-leader`: the sender leads this term. A candidate gives up, and the next election is postponed.

@@ -29,7 +29,7 @@ while (true) {
 }
 
 function handleMessage(message: Incoming): void {
-  // The term comes first, so no handler sees a term that is higher than its own.
+  // Adopt a higher term first, so that no handler sees a term above currentTerm.
   if ("term" in message) adoptHigherTerm(message.term);
 
   switch (message.type) {

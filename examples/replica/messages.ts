@@ -1,4 +1,4 @@
-// The messages. The course prescribes those of clients. Those between replicas are the two RPCs of Figure 2.
+// Message types. The course specifies the client messages. Replicas exchange the two RPCs of Figure 2.
 
 /** The address of a replica or a client, such as "0003". */
 export type Id = string;
@@ -6,7 +6,7 @@ export type Id = string;
 /** A message as it arrives: `src` is its sender. */
 export type Received<Message> = Readonly<Message & { src: Id }>;
 
-/** `MID` identifies a request, and its answer repeats it. */
+/** `MID` identifies a request, and is repeated in the response. */
 export type ClientRequest = Received<
   { type: "get"; MID: string; key: string } | { type: "put"; MID: string; key: string; value: string }
 >;

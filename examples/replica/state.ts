@@ -49,7 +49,7 @@ interface StateMachine {
 /** The leader's view of one follower. Invariant: matchIndex < nextIndex. */
 export interface Follower {
   readonly id: Id;
-  /** The first entry to send. It is a guess, which a refusal lowers. */
+  /** The index of the next entry to send. It starts as a guess, and decreases when the follower rejects an append. */
   nextIndex: number;
   /** The follower has confirmed that its log equals the leader's up to this index. It never decreases. */
   matchIndex: number;
@@ -69,7 +69,7 @@ export const voting: VotingState = { currentTerm: 0, votedFor: undefined, leader
 
 export const stateMachine: StateMachine = { log: [{ term: 0 }], commitIndex: 0, lastApplied: 0, store: new Map() };
 
-/** It is empty unless this replica leads. */
+/** The leader's view of each follower. Empty unless this replica is the leader. */
 export const leaderView = new Map<Id, Follower>();
 
 export function lastIndex(): number {
@@ -81,7 +81,7 @@ export function termAt(index: number): number {
   return stateMachine.log[index]?.term ?? -1;
 }
 
-/** Whether so many replicas are more than half of the whole cluster. Any two majorities have a replica in common. */
+/** Whether `count` replicas are more than half of the whole cluster. Any two majorities have a replica in common. */
 export function isMajority(count: number): boolean {
   return count > (node.peers.length + 1) / 2;
 }

@@ -22,7 +22,7 @@ export function resetHeartbeatTimer(): void {
   node.timeoutAtMs = performance.now() + HEARTBEAT_MS;
 }
 
-/** It is 0 once the timer is due. */
+/** Returns the time until the timer is due, or 0 if it is already due. */
 export function msUntilTimeout(): number {
   return Math.max(0, node.timeoutAtMs - performance.now());
 }

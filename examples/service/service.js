@@ -1,4 +1,4 @@
-// One copy of an HTTP service. Each copy embeds a member, and together they are the cluster. start.js runs three.
+// One instance of an HTTP service. Each instance embeds a cluster member. start.js runs three instances.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
@@ -10,9 +10,9 @@ const { NAME: name, PORT: port, DATA_DIR: dir, CLUSTER: cluster } = process.env;
 const REPORT_PERIOD_MS = 2000;
 
 await using db = await open({ dir, name, cluster: JSON.parse(cluster) });
-await db.ready(); // waits for the other copies
+await db.ready(); // waits for the other instances
 
-// Live configuration: a map that follows the keys under "config/". Reading it costs no request.
+// Live configuration: a local map that mirrors the keys under "config/". Reading it sends no request.
 await using config = await db.live("config/");
 config.onChange((keys) => console.log(`config changed: ${keys.join(", ")}`));
 
@@ -28,7 +28,7 @@ console.log(`listening on http://127.0.0.1:${port}`);
 
 await Promise.all([scheduleReports(), db.elect("leader", lead, { ttlSeconds: 3, signal })].map(untilShutdown));
 
-/** A cron job. Every copy has the timer, and the first to claim a period runs the job. */
+/** A cron job. Every instance runs the timer, and the first to claim a period runs the job. */
 async function scheduleReports() {
   for (;;) {
     const due = new Date((Math.floor(Date.now() / REPORT_PERIOD_MS) + 1) * REPORT_PERIOD_MS).toISOString();
@@ -37,7 +37,7 @@ async function scheduleReports() {
   }
 }
 
-/** The leader's duty. A paused leader may resume after it was replaced, so it writes under `held`. */
+/** Runs on the leader. A paused leader may resume after it was replaced, so each write is conditional on `held`. */
 async function lead({ signal, held, revision }) {
   console.log("leads");
   for (;;) {
@@ -64,7 +64,7 @@ function logFailure(error) {
   console.log(`heartbeat failed: ${error.message}`);
 }
 
-/** A shutdown rejects every task. Any other error ends the process. */
+/** Ignores the rejection that a shutdown causes. Any other error terminates the process. */
 async function untilShutdown(task) {
   try {
     await task;

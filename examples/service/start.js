@@ -1,8 +1,9 @@
-// A supervisor for three copies of service.js on 127.0.0.1. It restarts a copy that dies, as systemd or Kubernetes would.
+// Runs three instances of service.js on 127.0.0.1, and restarts any that exits, as systemd or Kubernetes would.
 //
 //   node start.js [--ports 8010,8020,8030] [--data-dir DIRECTORY]
 //
-// A copy serves HTTP on its port, and its member uses the next one. Without --data-dir, the data is removed at the end.
+// Each instance serves HTTP on its port, and its member uses the next port. Without --data-dir, the data is deleted
+// on exit.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -48,7 +49,7 @@ async function supervise(copy) {
   }
 }
 
-/** Runs a copy until it exits, and prints its output under its name. */
+/** Runs an instance until it exits, and prefixes its output with its name. */
 async function run(copy) {
   const { name, port } = copy;
   const settings = { NAME: name, PORT: port, DATA_DIR: path.join(dataDir, name), CLUSTER: JSON.stringify(cluster) };

@@ -1,6 +1,6 @@
 // A cron job under `tryLock`. The lock prevents two runs at once, but not two in a row: a replica whose timer is late finds it free again.
 //
-//   node cron.ts             finds the mistake
+//   node cron.ts             finds the bug
 //   node cron.ts corrected   passes
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -46,7 +46,7 @@ export async function scenario(sim: Simulation, runOnce: typeof corrected): Prom
   }
   await sim.chaos(30_000);
 
-  // The reports resume after the faults. Otherwise the seed fails at its time limit.
+  // Wait for reports to resume after the faults. If they don't, the seed fails at its time limit.
   const count = sent.length;
   while (sent.length === count) await sim.sleep(100);
   assert.ok(new Set(sent).size === sent.length, "a report was sent twice");

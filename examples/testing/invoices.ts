@@ -1,6 +1,6 @@
-// A lock without a fence. Three workers number invoices in another database, and one that is paused or cut off writes after its lock expired.
+// A lock without a fencing token: a paused or partitioned worker issues an invoice after its lock has expired.
 //
-//   node invoices.ts             finds the mistake
+//   node invoices.ts             finds the bug
 //   node invoices.ts corrected   passes
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -21,7 +21,7 @@ export async function corrected(client: Client, books: Remote<Books>): Promise<v
   await books.issue(last + 1, lock.revision);
 }
 
-/** A fake of the other database. It ignores a write whose fencing token is lower than one that it has seen. */
+/** A fake of the external database. It ignores a write whose fencing token is below the highest one seen. */
 export class Books {
   readonly numbers: number[] = [];
   #highestToken = 0;
@@ -40,7 +40,7 @@ export class Books {
   }
 }
 
-/** Repeats a step forever, also through outages of the cluster. */
+/** Repeats a step forever, and retries during cluster outages. */
 export async function repeat(step: () => Promise<void>): Promise<never> {
   for (;;) {
     try {
@@ -59,7 +59,7 @@ export async function scenario(sim: Simulation, issueInvoice: typeof corrected):
     sim.app(name, ({ client }) => repeat(() => issueInvoice(client, books)), { restart: true });
   await sim.chaos(30_000);
 
-  // The work resumes after the faults. Otherwise the seed fails at its time limit.
+  // Wait for work to resume after the faults. If it doesn't, the seed fails at its time limit.
   const issued = fake.numbers.length;
   while (fake.numbers.length === issued) await sim.sleep(100);
   const [twice] = fake.duplicates();

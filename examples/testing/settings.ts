@@ -1,6 +1,6 @@
-// A get, then a watch from now. Two servers keep a copy of some keys, and miss a change that falls between the two calls.
+// A get followed by a watch without a start revision. Two servers cache keys, and miss a change between the two calls.
 //
-//   node settings.ts             finds the mistake
+//   node settings.ts             finds the bug
 //   node settings.ts corrected   passes
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
@@ -68,7 +68,7 @@ export async function scenario(sim: Simulation, keepCopy: typeof corrected): Pro
   }
   await chaos;
 
-  await sim.sleep(15_000); // a client may need 8 s to leave a member that hung
+  await sim.sleep(15_000); // a client may need 8 s to fail over from a hung member
   const stored = await load(admin);
   for (const copy of copies.values()) assert.ok(isDeepStrictEqual(new Map(copy), stored), "a copy has missed a change");
 }
