@@ -5,7 +5,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: keelson-campaign
 spec:
-  # Shards on different nodes write to it at once.
+  # Shards on different nodes write to this volume concurrently.
   accessModes: [ReadWriteMany]
   resources:
     requests:

@@ -1,4 +1,4 @@
-# All tests, including those that the gate leaves out; seeds that have never run; and new security advisories.
+# Runs all tests (including those that the CI gate omits), simulates new seeds, and checks for security advisories.
 name: nightly
 
 on:

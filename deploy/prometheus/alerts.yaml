@@ -95,7 +95,7 @@ groups:
         annotations:
           summary: "The keys of {{ $labels.instance }} exceed 80 % of the key memory limit."
 
-      # Equal volumes fill up at the same time. A large disk is exempt while a full store and its log would fit.
+      # Volumes of equal size fill up at the same time. A large disk is exempt while a full store and its log would fit.
       - alert: KeelsonDiskAlmostFull
         expr: >-
           keelson_disk_free_bytes{job=~".*keelson.*"} < 0.2 * keelson_disk_total_bytes{job=~".*keelson.*"}
@@ -134,7 +134,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready because another cluster lists it as a member."
 
-      # The gauge survives restarts, and counts for a day.
+      # The gauge counts the repairs of the last 24 hours, and survives restarts.
       - alert: KeelsonMemberRepaired
         expr: keelson_recent_repairs{job=~".*keelson.*"} > 0
         labels: { severity: warning }
@@ -174,7 +174,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has been waiting to join its cluster for 10 minutes."
 
-      # An eighth of the chart's default claim. Lower it for smaller disks.
+      # The threshold is an eighth of the chart's default volume size. Lower it for smaller disks.
       - alert: KeelsonMovedAsideLarge
         expr: keelson_moved_aside_bytes{job=~".*keelson.*"} > 1024 ^ 3
         for: 10m

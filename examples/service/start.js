@@ -78,7 +78,7 @@ Try these in another terminal. Ctrl-C stops everything.
 
   curl -X PUT -d Ahoy ${a}/config/greeting   # change the configuration at a
   curl ${b}                                  # b has it
-  curl ${c}/heartbeat                        # which copy leads?
+  curl ${c}/heartbeat                        # which instance is the leader?
   kill -9 PROCESS                                      # kill that one: another leads, and no report is sent twice
 `);
 }

@@ -1,10 +1,11 @@
-{{/* The values whose `auto` means one thing in a new release, and another in one that an earlier chart has installed. */}}
+{{/* Resolves values whose `auto` setting depends on which chart version first installed the release. */}}
 
 {{/*
-What `auto` means in this release, as JSON. A value that is missing there behaves as in chart 0.3.0.
+Returns the meaning of `auto` for each value in this release, as JSON. A missing value behaves as in chart 0.3.0.
 
-It is decided at the install, and the release's ConfigMap carries it through upgrades. `helm template` can't read that, and Argo CD renders every
-sync as an install. But a release that is rendered more than once must have peers.existingSecret, so only one without it is known to be new.
+The defaults are chosen at install time and stored in the release's ConfigMap, so that upgrades preserve them. `helm
+template` can't read the ConfigMap, and Argo CD renders every sync as an install. However, a release that is rendered
+repeatedly must set peers.existingSecret, so a release without that value is known to be new.
 */}}
 {{- define "keelson.defaults" -}}
 {{- if not (hasKey . "keelsonDefaults") -}}
@@ -12,16 +13,19 @@ sync as an install. But a release that is rendered more than once must have peer
   {{- $defaults := get $previous "defaults" | default "{}" | fromJson -}}
   {{- if and (not $previous) (or (include "keelson.isConnected" .) (and .Release.IsInstall (not .Values.peers.existingSecret))) -}}
     {{- $_ := set $defaults "useGlobals" true -}}
-    {{- /* Old claims may hold directories that their release has promised to keep. */ -}}
+    {{- /* Existing PVCs may hold quarantined directories that an earlier release promised to keep. */ -}}
     {{- if not (include "keelson.memberClaims" (list . (include "keelson.name" .))) }}{{ $_ := set $defaults "maxMovedAside" 1 }}{{ end -}}
   {{- end -}}
-  {{- /* Every container needs it, and a lookup is a request. */ -}}
+  {{- /* Cache the result, because every container needs it and each lookup is an API request. */ -}}
   {{- $_ := set . "keelsonDefaults" $defaults -}}
 {{- end -}}
 {{- toJson .keelsonDefaults -}}
 {{- end -}}
 
-{{/* The text of such a value; empty if it is `auto`, and the release has no default for it. Takes (list $ NAME). */}}
+{{/*
+Returns a value as text, with `auto` resolved. The result is empty if the value is `auto` and the release has no default
+for it. Takes (list $ NAME).
+*/}}
 {{- define "keelson.resolved" -}}
 {{- $value := dig (last .) "auto" (pick (first .).Values (last .)) -}}
 {{- if eq (toString $value) "auto" }}{{ $value = get (include "keelson.defaults" (first .) | fromJson) (last .) }}{{ end -}}
@@ -29,7 +33,7 @@ sync as an install. But a release that is rendered more than once must have peer
 {{- kindIs "string" $value | ternary $value (toJson $value) -}}
 {{- end -}}
 
-{{/* Not empty if lookups reach Kubernetes. Then even an empty list is an object. */}}
+{{/* Non-empty if `lookup` can reach Kubernetes. In that case, it returns an object even for an empty list. */}}
 {{- define "keelson.isConnected" -}}
 {{ if lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}true{{ end }}
 {{- end -}}

@@ -1,6 +1,6 @@
 {{/* The `global` values by which a parent chart sets the registry, pull secrets and storage class of all its dependencies. */}}
 
-{{/* Those that are set, as JSON. The others under `global` belong to other charts. */}}
+{{/* Returns the supported global values that are set, as JSON. Other global values belong to other charts. */}}
 {{- define "keelson.givenGlobals" -}}
 {{- $given := dict -}}
 {{- range $name, $value := pick (.Values.global | default dict) "imageRegistry" "imagePullSecrets" "storageClass" "defaultStorageClass" -}}
@@ -9,7 +9,10 @@
 {{- toJson $given -}}
 {{- end -}}
 
-{{/* Those that apply, as JSON. The schema can't check them: a release that ignores them may have any. */}}
+{{/*
+Returns the global values in effect, as JSON. They are validated here instead of in the schema, because a release that
+ignores them must accept any type.
+*/}}
 {{- define "keelson.globals" -}}
 {{- $globals := dict -}}
 {{- if eq (include "keelson.resolved" (list . "useGlobals")) "true" }}{{ $globals = include "keelson.givenGlobals" . | fromJson }}{{ end -}}
@@ -22,7 +25,7 @@
 {{- toJson $globals -}}
 {{- end -}}
 
-{{/* A sentence if `auto` leaves some unused; otherwise empty. */}}
+{{/* Returns a warning if global values are ignored because useGlobals is `auto`. */}}
 {{- define "keelson.globalsWarning" -}}
 {{- $names := include "keelson.givenGlobals" . | fromJson | keys | sortAlpha -}}
 {{- if and $names (not (include "keelson.resolved" (list . "useGlobals"))) -}}
@@ -50,7 +53,10 @@ global.{{ join ", global." $names }}: ignored, because this release may be older
 {{- uniq $names | toJson -}}
 {{- end -}}
 
-{{/* The class of claims that have no className. Empty: the default class. A dash: no class, as in Bitnami's charts. */}}
+{{/*
+The storage class for PVCs without a className. An empty result selects the default class, and "-" selects no class, as
+in Bitnami's charts.
+*/}}
 {{- define "keelson.globalClass" -}}
 {{- $globals := include "keelson.globals" . | fromJson -}}
 {{- $globals.storageClass | default $globals.defaultStorageClass | default "" -}}

@@ -3,18 +3,18 @@
 {{/*
 The pod template of a Job that runs one command. Takes a dict:
   root        the chart's context
-  component   its label, and the container's name
-  args        the command's words
-  timeout     if it calls the cluster, as root: how long it waits for a member, and for each answer
-  env         further variables
-  claims      claims by mount path
+  component   the component label and the container name
+  args        the command's arguments
+  timeout     the dial and command timeout; set it if the command connects to the cluster (as the root user)
+  env         additional environment variables
+  claims      PVC names by mount path
   configMap   mounted at /etc/keelson/config
-  resources   instead of jobResources
-  before      a container that runs first; with it, the two share /scratch
+  resources   overrides jobResources
+  before      a container that runs first, and shares /scratch with the command
   after       a container that runs if the command has succeeded
-  volumes     further volumes, for those containers
-  isEarly     it runs before the release's objects are created
-  isOptional  it starts even if its secrets are missing
+  volumes     additional volumes for those containers
+  isEarly     whether the Job runs before the release's objects are created
+  isOptional  whether the Job starts even if its secrets are missing
 */}}
 {{- define "keelson.jobTemplate" -}}
 {{- $ := .root -}}
@@ -42,7 +42,7 @@ The pod template of a Job that runs one command. Takes a dict:
 {{- $containers := list -}}
 {{- range compact (list .before $command .after) }}{{ $containers = append $containers (fromYaml .) }}{{ end -}}
 {{- $account := include "keelson.serviceAccount" $ -}}
-{{- /* A pod can't be created before its account. */ -}}
+{{- /* A pod can't be created before its service account exists. */ -}}
 {{- if and .isEarly ($.Values.serviceAccount).create }}{{ $account = "" }}{{ end -}}
 {{- $labels := merge (dict "app.kubernetes.io/component" .component) (include "keelson.labels" $ | fromYaml) ($.Values.jobPodLabels | default dict) -}}
 metadata:
@@ -109,14 +109,14 @@ envFrom:
 volumeMounts: {{- toYaml .mounts | nindent 2 }}
 {{- end -}}
 
-{{/* rclone's form of s3://BUCKET/PATH, which never creates a bucket. Any other text stays as it is. */}}
+{{/* Converts s3://BUCKET/PATH to an rclone path that never creates the bucket. Other paths are unchanged. */}}
 {{- define "keelson.rclonePath" -}}
 {{ regexReplaceAll "^s3://" . ":s3,env_auth=true,no_check_bucket=true:" }}
 {{- end -}}
 
 {{/*
-A Job that Helm runs and waits for. Takes the dict of keelson.jobTemplate, with `hooks`, and `isKept` if its log is a result.
-The pod of a kept Job prevents the deletion of its claims.
+A Job that runs as a Helm hook. Takes the dict of keelson.jobTemplate, plus `hooks` and `isKept`. Set `isKept` to keep
+the Job after it succeeds, so that the user can read its log. The pod of a kept Job blocks the deletion of its PVCs.
 */}}
 {{- define "keelson.hookJob" -}}
 apiVersion: batch/v1
@@ -128,7 +128,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation{{ if not .isKept }},hook-succeeded{{ end }}
     helm.sh/hook-output-log-policy: hook-failed
 spec:
-  {{- /* The commands retry by themselves. A Job that outlived its Helm command could act on outdated values. */}}
+  {{- /* The commands retry internally. A Job that outlived its Helm command could act on outdated values. */}}
   backoffLimit: 0
   {{- $_ := set . "isEarly" (hasPrefix "pre-" .hooks) }}
   template: {{- include "keelson.jobTemplate" . | nindent 4 }}

@@ -55,7 +55,10 @@ spec:
         - --peer-key-file=/etc/keelson/peer-tls/tls.key
         - --peer-trusted-ca-file=/etc/keelson/peer-tls/ca.crt
         - --peer-client-cert-auth
-        {{- /* A new pod calls its peers before DNS knows its address. The secret still keeps other holders of a certificate out. */}}
+        {{- /*
+        A new pod connects to its peers before DNS has its address. The peer secret still prevents other certificate
+        holders from connecting.
+        */}}
         - --peer-skip-client-san-verification
         {{- else }}
         - --peer-auto-tls
@@ -72,7 +75,7 @@ spec:
         - --metrics=extensive
         {{- end }}
         {{- if not (or (hasKey (.Values.flags | default dict) "auto-compaction-under-pressure") (include "keelson.isOldImage" .)) }}
-        {{- /* The cluster remembers whether it began with this, so an upgrade deletes no history. */}}
+        {{- /* The cluster records whether it was bootstrapped with this flag, so an upgrade deletes no history. */}}
         - --auto-compaction-under-pressure=if-new
         {{- end }}
         {{- range $flag, $value := .Values.flags }}
@@ -89,7 +92,10 @@ spec:
             configMapKeyRef: {name: {{ $name }}, key: initial-cluster}
         {{- $copies := include "keelson.resolved" (list . "maxMovedAside") }}
         {{- if not (has $copies (list "" "all")) }}
-        {{- /* A tag needn't show the image's version. Before 0.4.0, a member refuses this flag, but only warns about the variable. */}}
+        {{- /*
+        Use a variable, because the tag may not reveal the image's version. Versions before 0.4.0 reject the flag, but
+        only warn about the variable.
+        */}}
         - {name: ETCD_MAX_MOVED_ASIDE, value: {{ quote $copies }}}
         {{- end }}
         {{- /* For `kubectl exec POD -- keelson ...`. */}}
@@ -99,7 +105,7 @@ spec:
         - {name: client, containerPort: 2379}
         - {name: peer, containerPort: 2380}
         - {name: metrics, containerPort: 2381}
-      {{- /* Reading a large store takes long. /livez doesn't depend on a quorum, so an outage restarts no member. */}}
+      {{- /* Loading a large store is slow. /livez doesn't require a quorum, so an outage causes no restarts. */}}
       startupProbe:
         httpGet: {path: /livez, port: metrics}
         periodSeconds: 1
@@ -111,11 +117,15 @@ spec:
         timeoutSeconds: 10
         failureThreshold: 12
       {{- /*
-      Ready: it has caught up, and reaches a quorum. An election is over before three probes have failed.
+      A member is ready when it has caught up and can reach a quorum. An election finishes before three probes fail.
 
-      The delay paces upgrades and drains. Pods 2 and 1 get new addresses, reach the leader 0, and are ready. But DNS caches still give each the
-      other's old address, so there would be no quorum when 0 stops. One of them must know the other, and 0 stops two delays after the start of 2.
-      minReadySeconds can't do this: evictions ignore it, and so do updates of a Parallel StatefulSet in many versions of Kubernetes.
+      The initial delay slows down upgrades and node drains. Suppose that pods 2 and 1 restart with new addresses, reach
+      the leader (pod 0), and become ready. DNS caches may still give each of them the other's old address, so stopping
+      pod 0 would lose quorum. With the delay, pod 0 stops at least two delays after pod 2 has started, and by then pod
+      1 can resolve pod 2.
+
+      minReadySeconds is not an alternative: evictions ignore it, and so do updates of a Parallel StatefulSet in many
+      versions of Kubernetes.
       */}}
       readinessProbe:
         httpGet: {path: /readyz, port: metrics}

@@ -1,10 +1,12 @@
 {{/* Names, labels and addresses. */}}
 
 {{/*
-The application's name in labels and in the names of objects. Under an alias, it is the alias: two aliases are two clusters.
+The application name, used in labels and object names. If the chart has an alias, the alias is used, so that two aliases
+create two clusters.
 
-Chart 0.2.0 used "keelson" under every alias, and neither a selector nor a claim's name can change. So such a release keeps that name. Its
-ConfigMap identifies it: `chart` is missing there, or names the alias that has upgraded it.
+Chart 0.2.0 used "keelson" regardless of the alias. Selectors and PVC names are immutable, so a release installed by
+that chart keeps the name. Such a release is recognized by its ConfigMap, in which `chart` is either missing or names
+the alias that upgraded it.
 */}}
 {{- define "keelson.app" -}}
 {{- if not (hasKey . "keelsonApp") -}}
@@ -15,7 +17,7 @@ ConfigMap identifies it: `chart` is missing there, or names the alias that has u
     {{- $isOwn := and (eq (get $labels "app.kubernetes.io/instance") .Release.Name) (eq (dig "data" "chart" .Chart.Name $former) .Chart.Name) -}}
     {{- if and $isOwn (eq (get $labels "app.kubernetes.io/name") "keelson") }}{{ $app = "keelson" }}{{ end -}}
   {{- end -}}
-  {{- /* Every label needs it, and a lookup is a request. */ -}}
+  {{- /* Cache the result, because every label needs it and each lookup is an API request. */ -}}
   {{- $_ := set . "keelsonApp" $app -}}
 {{- end -}}
 {{- .keelsonApp -}}
@@ -27,13 +29,15 @@ ConfigMap identifies it: `chart` is missing there, or names the alias that has u
 {{- (first .).Values.fullnameOverride | default (contains (last .) $release | ternary $release (printf "%s-%s" $release (last .))) -}}
 {{- end -}}
 
-{{/* The longest suffixes must fit into 63 characters, and a CronJob's name into 52. */}}
+{{/* The base name of all objects. With a suffix, it must fit into 63 characters, or 52 for a CronJob. */}}
 {{- define "keelson.name" -}}
 {{- $name := include "keelson.nameFor" (list . (include "keelson.app" .)) -}}
 {{- if gt (len $name) 40 -}}
 {{- fail (printf "the name %s has more than 40 characters; set fullnameOverride" $name) -}}
 {{- end -}}
-{{- /* Helm permits a dot or a first digit in a release's name. A Service doesn't, and the install would fail halfway. */ -}}
+{{- /*
+A release name may contain a dot or start with a digit. A Service name may not, so the install would fail halfway.
+*/ -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name) -}}
 {{- fail (printf "the name %s is not valid for a Service; set fullnameOverride to lowercase letters, digits and dashes, beginning with a letter" $name) -}}
 {{- end -}}
@@ -62,7 +66,7 @@ labels:
   app.kubernetes.io/managed-by: {{ $.Release.Service }}
 {{- end -}}
 
-{{/* Not empty if the image is older than 0.3.0, and lacks its flags. */}}
+{{/* Non-empty if the image is older than 0.3.0, and therefore lacks the flags added in that version. */}}
 {{- define "keelson.isOldImage" -}}
 {{ regexFind "^v?0\\.[12]\\." .Values.image.tag }}
 {{- end -}}
@@ -75,7 +79,7 @@ into another namespace would join, back up and trim the original cluster.
 {{ empty (include "keelson.isOldImage" .) | ternary "$(POD_NAMESPACE)" .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
-{{/* A pod's host name is its name, a dot, and this. */}}
+{{/* The domain of the member pods. A pod's host name is POD.DOMAIN. */}}
 {{- define "keelson.podDomain" -}}
 {{ include "keelson.name" . }}-peers.{{ include "keelson.domain" . }}
 {{- end -}}
@@ -93,12 +97,15 @@ https://{{ last . }}.{{ include "keelson.podDomain" (first .) }}:2380
 {{ include "keelson.clientScheme" . }}://{{ include "keelson.name" . }}.{{ include "keelson.domain" . }}:{{ include "keelson.servicePort" . }}
 {{- end -}}
 
-{{/* `helm upgrade --reuse-values` has no defaults for values that the earlier chart lacked. Hence the parentheses, here and elsewhere. */}}
+{{/*
+`helm upgrade --reuse-values` provides no defaults for values that the previous chart lacked. The parentheses, here and
+elsewhere, tolerate a missing parent value.
+*/}}
 {{- define "keelson.servicePort" -}}
 {{ (.Values.service).port | default 2379 }}
 {{- end -}}
 
-{{/* Empty: the namespace's default account. */}}
+{{/* The service account name. An empty result selects the namespace's default account. */}}
 {{- define "keelson.serviceAccount" -}}
 {{- $account := .Values.serviceAccount | default dict -}}
 {{ $account.name | default ($account.create | default false | ternary (include "keelson.name" .) "") }}

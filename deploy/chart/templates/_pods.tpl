@@ -1,8 +1,8 @@
 {{/* The parts that members and Jobs share. */}}
 
 {{/*
-OpenShift assigns the ids from the namespace's range, and refuses others. So the default ids are left out there, unless the members already
-run with them: their files belong to that user.
+OpenShift assigns user and group IDs from the namespace's range, and rejects other IDs. The default IDs are therefore
+omitted on OpenShift, unless the members already run with them, because their files then belong to that user.
 */}}
 {{- define "keelson.podSecurityContext" -}}
 {{- $context := .Values.podSecurityContext | default dict -}}
@@ -13,9 +13,9 @@ run with them: their files belong to that user.
   {{- if $isOpenShift -}}
     {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) -}}
     {{- if not $present -}}
-      {{- /* To grow the volumes, the StatefulSet is deleted, and its pods stay. */ -}}
+      {{- /* During a volume expansion, the StatefulSet is deleted while its pods keep running. */ -}}
       {{- $running = lookup "v1" "Pod" .Release.Namespace (printf "%s-0" (include "keelson.name" .)) | dig "spec" "securityContext" dict -}}
-    {{- /* If it should have pods and has none, OpenShift has refused these ids. */ -}}
+    {{- /* If the StatefulSet should have pods but has none, OpenShift has rejected these IDs. */ -}}
     {{- else if or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
       {{- $running = dig "spec" "template" "spec" "securityContext" dict $present -}}
     {{- end -}}
@@ -60,7 +60,7 @@ securityContext:
     drop: [ALL]
 {{- end -}}
 
-{{/* The command line's variables for TLS. The members' certificate also serves as its client certificate. */}}
+{{/* TLS environment variables for the CLI, which uses the members' certificate as its client certificate. */}}
 {{- define "keelson.clientTlsEnv" -}}
 {{- if .Values.clients.tlsSecret }}
 - {name: ETCDCTL_CACERT, value: /etc/keelson/client-tls/ca.crt}
@@ -71,7 +71,7 @@ securityContext:
 {{- end }}
 {{- end -}}
 
-{{/* It must come before the variables that refer to it. */}}
+{{/* Defines POD_NAMESPACE, which must precede the variables that refer to it. */}}
 {{- define "keelson.namespaceEnv" -}}
 - name: POD_NAMESPACE
   valueFrom:
@@ -83,7 +83,10 @@ securityContext:
 {{ include "keelson.claimSpec" (dict "size" .Values.storage.size "className" (.Values.storage.className | default (include "keelson.globalClass" .))) }}
 {{- end -}}
 
-{{/* The spec of the backups' claim. That claim outlives its release, and its class can't change. So a global class applies only to a new one. */}}
+{{/*
+The spec of the backup PVC. This PVC outlives its release and its storage class is immutable, so a global storage class
+applies only to a new PVC.
+*/}}
 {{- define "keelson.backupClaimSpec" -}}
 {{- $class := include "keelson.globalClass" . -}}
 {{- with and $class (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "keelson.backupClaim" .)).spec -}}

@@ -5,16 +5,17 @@
 {{- with .Values.restore.from }}{{ sha256sum . }}{{ else }}{{ .Values.restore.file }}{{ end -}}
 {{- end -}}
 
-{{/* Not empty if restore.from names a running cluster, and no file. */}}
+{{/* Non-empty if restore.from names a running cluster rather than a file. */}}
 {{- define "keelson.isSourceRunning" -}}
 {{ regexFind "^https?://[^/]+/?$" (.Values.restore.from | default "") }}
 {{- end -}}
 
 {{/*
-How far a restore raises the revision; 0 if it doesn't.
+The amount by which a restore increases the revision, or 0.
 
-A running source goes on after its backup, even without writers: their leases expire. Its watchers would resume beyond revisions that the new
-cluster uses again, and miss those events. A billion revisions outlast a day of 10,000 writes per second.
+A running source cluster keeps creating revisions after the backup, even without writers, because leases expire. The new
+cluster would reuse those revision numbers, so resumed watchers would miss events. A billion revisions cover more than a
+day at 10,000 writes per second.
 */}}
 {{- define "keelson.bumpRevision" -}}
 {{- if eq (toString .Values.restore.bumpRevision) "auto" -}}

@@ -1,6 +1,6 @@
 {{/*
-A line for each role that has all keys; empty if there is none. An empty prefix may be meant. But it is also what remains of an unset variable
-in a pipeline, or of `prefix: !urgent/`, which YAML reads as a tag.
+Returns one warning line for each role that can access all keys. An empty prefix may be intentional, but it can also
+result from an unset variable in a pipeline, or from `prefix: !urgent/`, which YAML parses as a tag.
 */}}
 {{- define "keelson.allKeysWarning" -}}
 {{- $lines := list -}}

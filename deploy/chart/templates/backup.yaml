@@ -1,4 +1,4 @@
-{{- /* Backups on a claim: by a schedule, and from the claim of a stopped member. */ -}}
+{{- /* Writes backups to a PVC, either on a schedule or once from the volume of a stopped member. */ -}}
 {{- $backup := .Values.backup -}}
 {{- $isStopped := eq (int .Values.replicas) 0 -}}
 {{- $claims := dict "/backups" (include "keelson.backupClaim" .) -}}
@@ -24,12 +24,18 @@ spec:
       {{- if not (include "keelson.isOldImage" .) }}{{ $save = append $save "--make-room" }}{{ end }}
       {{- $job := dict "root" . "component" "backup" "args" $save "timeout" "1m" "claims" $claims }}
       {{- with $backup.copyTo }}
-      {{- /* It never deletes there: after the loss of the claim, the copies are all that is left. Each cluster has its own folder. */}}
+      {{- /*
+      Remote copies are never deleted, because they are the only backups left if the PVC is lost. Each cluster has its
+      own folder.
+      */}}
       {{- $folder := printf "%s/$(POD_NAMESPACE)/%s" (include "keelson.rclonePath" . | trimSuffix "/") (include "keelson.name" $) }}
       {{- $copy := list "copy" "/backups" $folder "--include=/snapshot-*.db" "--order-by=name,descending" "--transfers=1" }}
       {{- $mounts := list (dict "name" "backups" "mountPath" "/backups" "readOnly" true) }}
       {{- $_ := set $job "after" (include "keelson.rcloneContainer" (dict "root" $ "component" "copy" "args" $copy "mounts" $mounts)) }}
-      {{- /* rclone retries by itself, and the next run copies what is missing. Each further pod would save again, and displace an older backup. */}}
+      {{- /*
+      Don't retry the Job if copying fails: each new pod would save another backup and displace an older one. rclone
+      retries internally, and the next run copies any missing files.
+      */}}
       podFailurePolicy:
         rules:
           - action: FailJob

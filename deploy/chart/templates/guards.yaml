@@ -1,4 +1,4 @@
-{{- /* Refusals of an install or upgrade that would fail halfway, or leave data behind. Nothing is rendered here. */ -}}
+{{- /* Rejects an install or upgrade that would fail halfway or orphan data. This file renders no objects. */ -}}
 {{- $name := include "keelson.name" . -}}
 {{- $namespace := .Release.Namespace -}}
 {{- $replicas := int .Values.replicas -}}
@@ -12,7 +12,7 @@
 {{- with lookup "apps/v1" "StatefulSet" $namespace $name -}}
   {{- $selector := .spec.selector.matchLabels -}}
   {{- if not (deepEqual $selector (include "keelson.memberLabels" $ | fromYaml)) -}}
-    {{- fail (printf "the StatefulSet %s selects other pods, %s, and that can't change. Keep its nameOverride, or choose another name with fullnameOverride" $name (toJson $selector)) -}}
+    {{- fail (printf "the StatefulSet %s has a different pod selector, %s, which is immutable. Keep its nameOverride, or choose another name with fullnameOverride" $name (toJson $selector)) -}}
   {{- end -}}
   {{- $claim := (first .spec.volumeClaimTemplates).spec -}}
   {{- $size := $claim.resources.requests.storage -}}
@@ -30,7 +30,10 @@
   {{- end -}}
 {{- end -}}
 
-{{- /* An install over old claims. If every pod that starts is empty, they begin a new cluster, and a later step up would bring the old one back. */ -}}
+{{- /*
+Check for an install over existing PVCs. If all starting pods had empty volumes, they would bootstrap a new cluster, and
+scaling up later would revive the old cluster.
+*/ -}}
 {{- $size := lookup "v1" "ConfigMap" $namespace $name | dig "data" "size" "0" | int -}}
 {{- if and (eq $size 0) (gt $replicas 0) -}}
   {{- $claims := include "keelson.memberClaims" (list . $name) -}}
@@ -40,10 +43,13 @@
   {{- $highest := 0 -}}
   {{- range $numbers }}{{ $lowest = min $lowest . }}{{ $highest = max $highest . }}{{ end -}}
   {{- if and $numbers (ge $lowest $replicas) -}}
-    {{- fail (printf "replicas=%d would begin an empty cluster beside the data of an earlier one. To continue with that data, set replicas=%d. To discard it, run `%s delete pvc %s`" $replicas (add1 $highest) $kubectl $claims) -}}
+    {{- fail (printf "replicas=%d would bootstrap an empty cluster, although PVCs of an earlier cluster exist. To continue with that data, set replicas=%d. To discard it, run `%s delete pvc %s`" $replicas (add1 $highest) $kubectl $claims) -}}
   {{- end -}}
 
-  {{- /* Chart 0.2.0 named an alias's claims otherwise. Without their release, they may as well be those of a dependency without an alias. */ -}}
+  {{- /*
+  Chart 0.2.0 ignored the alias in PVC names. Once their release is gone, such PVCs could belong either to this alias or
+  to a dependency without an alias, so the user must decide.
+  */ -}}
   {{- $former := include "keelson.nameFor" (list . "keelson") -}}
   {{- if and (not $claims) (ne $former $name) (not .Values.nameOverride) (not (lookup "v1" "ConfigMap" $namespace $former)) -}}
     {{- with include "keelson.memberClaims" (list . $former) -}}

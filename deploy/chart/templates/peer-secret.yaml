@@ -1,8 +1,10 @@
 {{- /*
-The secret by which members recognize each other. An upgrade reads it back; `helm template` can't, and draws a new one each time.
+The shared secret that authenticates members to each other. An upgrade reuses the existing value. `helm template` can't
+read that value, and generates a new one each time.
 
-It is never deleted, because peers.existingSecret may name it later. Chart 0.2.0 didn't mark it so, and Helm deletes what is no longer
-rendered. So an unmarked one of this release is rendered once more, whatever peers.existingSecret says.
+The Secret is annotated so that it is never deleted, because peers.existingSecret may refer to it later. Chart 0.2.0
+didn't add the annotation, and Helm deletes objects that are no longer rendered. If this release has such a Secret, it
+is therefore rendered once more, regardless of peers.existingSecret.
 */ -}}
 {{- $present := lookup "v1" "Secret" .Release.Namespace (printf "%s-peers" (include "keelson.name" .)) -}}
 {{- $annotations := dig "metadata" "annotations" dict $present -}}

@@ -11,7 +11,10 @@ spec:
     matchLabels: {{- include "keelson.memberLabels" . | nindent 6 }}
   podMetricsEndpoints:
     - port: metrics
-      {{- /* The rules of deploy/prometheus select jobs by this word. The operator's default, NAMESPACE/NAME, may lack it. */}}
+      {{- /*
+      The rules in deploy/prometheus match "keelson" in the job label. The operator's default label, NAMESPACE/NAME, may
+      not contain that word.
+      */}}
       relabelings:
         - {action: replace, targetLabel: job, replacement: keelson/{{ include "keelson.name" . }}}
 {{- end }}

@@ -1,9 +1,12 @@
 {{- /*
-The restore of a backup into the claim of pod 0, as a cluster of one. The other pods start empty, and join it.
+Restores a backup into the PVC of pod 0, as a single-member cluster. The other pods start empty and join it.
 
-It is a hook, and no part of a pod. So it doesn't run again when pod 0 loses its volume, even if the value stays set. It is rendered only
-while the cluster doesn't exist: in an install, or in the upgrade in which a parent chart adds this one.
-It is refused while any pod has a claim: old members could have a quorum of their own, and would serve clients behind the same Service.
+The restore is a Helm hook rather than part of a pod, so it doesn't run again if pod 0 loses its volume, even if the
+value is still set. It is rendered only before the cluster exists: during an install, or during the upgrade in which a
+parent chart adds this chart.
+
+The restore is rejected if any member PVC exists, because the old members could form their own quorum and serve clients
+behind the same Service.
 */ -}}
 {{- $restore := .Values.restore -}}
 {{- $name := include "keelson.name" . -}}
@@ -20,7 +23,7 @@ It is refused while any pod has a claim: old members could have a quorum of thei
 
 {{- if and $source $previous -}}
   {{- if ne $source (get $previous "restored-from") -}}
-    {{- fail "a restore acts only in `helm install`: uninstall the release, delete the members' claims, and install it again" -}}
+    {{- fail "a restore runs only during `helm install`: uninstall the release, delete the members' claims, and install it again" -}}
   {{- end -}}
 
 {{- else if $source -}}
@@ -49,7 +52,7 @@ It is refused while any pod has a claim: old members could have a quorum of thei
 {{- end -}}
 {{- $args := list "snapshot" "restore" $file (printf "--name=%s" $pod) "--data-dir=/var/lib/keelson" -}}
 {{- $args = concat $args (list (printf "--initial-cluster=%s=%s" $pod $url) (printf "--initial-advertise-peer-urls=%s" $url)) -}}
-{{- /* Each restore gets its own cluster id, also from the same file. */ -}}
+{{- /* Each restore gets a unique cluster ID, even when the same file is restored twice. */ -}}
 {{- $args = append $args (printf "--initial-cluster-token=%s" uuidv4) -}}
 {{- with $bump }}{{ $args = concat $args (list (printf "--bump-revision=%d" .) "--mark-compacted") }}{{ end -}}
 apiVersion: v1

@@ -1,17 +1,20 @@
 {{- /*
-The list of members, and everything that guards the quorum during an upgrade.
+The member list, and the checks that protect the quorum during an upgrade.
 
-Up: --initial-cluster lists all pods, and reaches them as a variable. New pods find the cluster and join it. A new cluster begins only if
-every pod is empty.
+Scaling up: --initial-cluster lists all pods, and is passed as an environment variable. New pods find the cluster and
+join it. A new cluster is bootstrapped only if every pod is empty.
 
-Down: the StatefulSet stops the surplus pods, and then a Job removes their members. In the other order, a removed pod would restart and
-join again. In between, the remaining pods must be a quorum of the old cluster: 5 -> 3 works, but 5 -> 2, 3 -> 1 and 2 -> 1 don't.
+Scaling down: the StatefulSet stops the surplus pods, and then a Job removes their members. In the opposite order, a
+removed pod would restart and rejoin. Between the two steps, the remaining pods must form a quorum of the old cluster: 5
+-> 3 works, but 5 -> 2, 3 -> 1 and 2 -> 1 don't.
 
-Two checks refuse such a step. The one in this template compares with the previous values, so it also works while all pods are stopped.
-A Job asks the cluster itself, so it also covers a rollback, `helm template`, a member that is down, and a removal that has failed.
+Two checks reject an unsafe change. This template compares the new values with the previous ones, which works even while
+all pods are stopped. A Job queries the cluster, which also covers rollbacks, `helm template`, members that are down,
+and failed removals.
 
-That Job also refuses a rolling restart that would end the quorum. It learns whether the pods change from this ConfigMap, which still has the
-previous template's hash when it runs. A lookup would be outdated in a rollback.
+That Job also rejects a rolling restart that would lose quorum. To detect whether the pods will change, it reads this
+ConfigMap, which still holds the hash of the previous pod template at that point. The result of a `lookup` would be
+outdated in a rollback.
 */ -}}
 {{- $name := include "keelson.name" . -}}
 {{- $replicas := int .Values.replicas -}}
@@ -44,7 +47,10 @@ metadata:
     keelson/warning: {{ quote . }}
   {{- end }}
 data:
-  {{- /* Stopping all pods leaves the cluster as it is. Without a list, a pod that `kubectl scale` starts must not run. */}}
+  {{- /*
+  replicas=0 keeps the previous member list. If there is none, the key is omitted, so that a pod created by `kubectl
+  scale` cannot start.
+  */}}
   {{- with join "," $seeds }}
   initial-cluster: {{ quote . }}
   {{- end }}
@@ -64,7 +70,10 @@ data:
     {{- $reference := dict "name" $name "key" "pod-template" "optional" true }}
     {{- $_ := set $check "env" (list (dict "name" "POD_TEMPLATE" "valueFrom" (dict "configMapKeyRef" $reference))) }}
   {{- end }}
-  {{- /* Argo CD runs this Job before every sync, and a parent chart may create the secrets in the upgrade that enables this one. */}}
+  {{- /*
+  The secrets may not exist yet: Argo CD runs this Job before every sync, and a parent chart may create them in the
+  upgrade that enables this chart.
+  */}}
   {{- if not $previous }}
     {{- $args = append $args "--skip-without-secrets" }}
     {{- $_ := set $check "isOptional" true }}

@@ -1,6 +1,7 @@
 {{- /*
-The clients' address, which leads to ready members, and the members' own names.
-appProtocol keeps a mesh from interpreting the connections: its retries and timeouts would repeat writes and end watches.
+The client Service, which routes to ready members, and the headless Service, which gives each member a DNS name.
+appProtocol stops a service mesh from parsing the traffic, because its retries and timeouts would duplicate writes and
+terminate watches.
 */ -}}
 {{- $service := .Values.service | default dict -}}
 {{- $metadata := include "keelson.metadata" (list . "") | fromYaml -}}
