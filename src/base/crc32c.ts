@@ -24,7 +24,7 @@ export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.len
     const length = Math.min(to - at, COPY.length);
     COPY.set(length === bytes.length ? bytes : bytes.subarray(at, at + length));
     const stepped = length - (length % STEP_BYTES);
-    crc = overCopy(crc, stepped);
+    crc = updateFromCopy(crc, stepped);
     at += stepped;
   }
   for (; at < to; at++) crc = (words[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
@@ -32,7 +32,7 @@ export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.len
 }
 
 /** Updates the CRC `before` with the first `length` bytes of COPY. `length` is a multiple of STEP_BYTES. */
-function overCopy(before: number, length: number): number {
+function updateFromCopy(before: number, length: number): number {
   const words = TABLE;
   const view = COPY_VIEW;
   let crc = before;

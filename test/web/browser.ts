@@ -12,7 +12,7 @@ import { findProgram } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The directory for screenshots. It is not under version control. */
-const PICTURES = path.join(ROOT, "test-output", "web");
+const SCREENSHOTS = path.join(ROOT, "test-output", "web");
 
 const WAIT_MS_MAX = 120_000;
 
@@ -63,9 +63,9 @@ export function errorsOf(page: Page): string[] {
 }
 
 /** Saves a screenshot as test-output/web/NAME.png. */
-export async function keepPicture(page: Page, name: string): Promise<void> {
-  mkdirSync(PICTURES, { recursive: true });
-  await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
+export async function saveScreenshot(page: Page, name: string): Promise<void> {
+  mkdirSync(SCREENSHOTS, { recursive: true });
+  await page.screenshot({ path: path.join(SCREENSHOTS, `${name}.png`) });
 }
 
 /** Asserts that axe-core finds no accessibility violations in the page's current state. */

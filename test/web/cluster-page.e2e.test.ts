@@ -15,7 +15,7 @@ import { freePortPairs } from "../support/cluster/ports.ts";
 import { KEELSON } from "../support/repository.ts";
 import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
+import { assertAccessible, errorsOf, saveScreenshot, skip, useBrowser } from "./browser.ts";
 import { generatedValue } from "./generated-values.ts";
 
 const directory = temporaryDirectory();
@@ -53,7 +53,7 @@ test("an empty cluster's web UI shows its fault tolerance and an example put", {
   const page = await openPage();
   await page.getByRole("heading", { name: "All 3 members are up. The cluster tolerates one failure." }).waitFor();
   await page.getByText("put greeting hello").waitFor();
-  await keepPicture(page, "cluster-empty");
+  await saveScreenshot(page, "cluster-empty");
   assert.deepEqual(errors, []);
   await page.close();
 });
@@ -87,7 +87,7 @@ test("a key can be created and edited, and its history browsed, with only the ke
   await page.getByRole("slider", { name: "Revision" }).press("ArrowLeft");
   await page.getByRole("button", { name: "Restore this value" }).waitFor();
   assert.match((await page.locator("pre.value-shown").textContent()) ?? "", /"perMinute": 60/);
-  await keepPicture(page, "cluster-history");
+  await saveScreenshot(page, "cluster-history");
   assert.deepEqual(errors, []);
   await page.close();
 });
@@ -169,7 +169,7 @@ test("editing a value preserves its other bytes and the key's lease", { skip }, 
     await page.getByRole("button", { name: "Edit", exact: true }).press("Enter");
     await page.keyboard.press("ControlOrMeta+End");
     await page.keyboard.type("!");
-    await keepPicture(page, `cluster-edit-${place}`);
+    await saveScreenshot(page, `cluster-edit-${place}`);
     await page.getByRole("button", { name: "Save" }).press("Enter");
     await page.getByRole("dialog").waitFor({ state: "detached" });
     const saved = await client.getKey(key);
@@ -194,7 +194,7 @@ test("binary and long keys can be distinguished, and JSON is shown as it was wri
   const edit = await page.getByRole("button", { name: "Edit", exact: true }).boundingBox();
   assert.ok(edit !== null && edit.y + edit.height <= 720, "Edit is on the screen");
   await assertAccessible(page);
-  await keepPicture(page, "cluster-odd-keys");
+  await saveScreenshot(page, "cluster-odd-keys");
   await page.getByRole("searchbox").fill(`odd/${"tenant/".repeat(5)}\\x00`);
   await page.getByText("1 key at revision").waitFor();
   await page.close();
@@ -244,7 +244,7 @@ test("the live view shows only changes under its prefix, newest first", { skip }
   const [newest = "", previous = ""] = await events.allTextContents();
   assert.match(newest, /^jobs\/mail[\d,]+deleted$/);
   assert.match(previous, /^jobs\/mail[\d,]+queued$/);
-  await keepPicture(page, "cluster-watch");
+  await saveScreenshot(page, "cluster-watch");
   await page.getByRole("button", { name: "Stop" }).click();
   await events.first().waitFor({ state: "detached" });
   assert.deepEqual(errors, []);
@@ -292,7 +292,7 @@ test("the web UI shows a lock's holder and waiter, and a lease's remaining TTL",
   // A new leader extends leases by its election timeout.
   assert.ok(seconds > 0 && seconds < 510, `${seconds} s`);
   await time.filter({ hasNotText: `${seconds} s` }).waitFor();
-  await keepPicture(page, "cluster-leases");
+  await saveScreenshot(page, "cluster-leases");
   await page.close();
   await held.release();
   await (await waiting).release();
@@ -427,7 +427,7 @@ test("a follower's web UI can add, promote and remove a member, and transfer lea
   await page.locator(".members tbody tr").filter({ hasText: "m4" }).filter({ hasText: "learner" }).waitFor();
   await changeMember(page, "m4", { option: /Promote this learner/, button: "Promote m4" });
   await page.getByRole("heading", { name: /^All 4 members are up/ }).waitFor();
-  await keepPicture(page, "cluster-four");
+  await saveScreenshot(page, "cluster-four");
   await changeMember(page, "m4", { option: /Remove this member/, button: "Remove m4" });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   await member.ended();
@@ -449,7 +449,7 @@ test("without a quorum, the web UI shows the last known locks and hides write ac
     await page.getByText("This member cannot reach a quorum.").waitFor();
     assert.equal(await page.locator(".contests li").textContent(), `locks/backupheld by lease ${id.toString(16)}`);
     assert.equal(await page.getByRole("button", { name: /New key|Add a member/ }).count(), 0);
-    await keepPicture(page, "cluster-no-majority");
+    await saveScreenshot(page, "cluster-no-majority");
   });
   await page.getByText("can write").waitFor();
   await page.locator(".contests li").getByText("min left").waitFor();
@@ -466,7 +466,7 @@ test("the web UI reports a killed member, and opens the last 30 s as a trace", {
         name: "m1 is not responding. Writes still succeed, but one more failure would stop them.",
       })
       .waitFor();
-    await keepPicture(page, "cluster-member-down");
+    await saveScreenshot(page, "cluster-member-down");
   });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   const [trace] = await Promise.all([
@@ -477,7 +477,7 @@ test("the web UI reports a killed member, and opens the last 30 s as a trace", {
     .getByText(/leads term \d/)
     .first()
     .waitFor();
-  await keepPicture(trace, "cluster-trace");
+  await saveScreenshot(trace, "cluster-trace");
   await page.close();
 });
 
@@ -502,7 +502,7 @@ test("with authentication, the web UI requires sign-in and shows only permitted 
   await page.getByRole("textbox", { name: "Password" }).fill("wrong");
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByText("the password is wrong").waitFor();
-  await keepPicture(page, "cluster-sign-in");
+  await saveScreenshot(page, "cluster-sign-in");
   await page.getByRole("textbox", { name: "Password" }).fill("word");
   await page.getByRole("button", { name: "Sign in" }).click();
   const survey = await page.waitForResponse((response) => response.url().includes("/ui/leases") && response.ok());
@@ -515,7 +515,7 @@ test("with authentication, the web UI requires sign-in and shows only permitted 
   await page.getByRole("button", { name: "limits" }).click();
   await page.locator("pre", { hasText: "perMinute" }).waitFor();
   assert.equal(await page.getByRole("button", { name: /Edit|Delete|Back up|Add a member|^m\d/ }).count(), 0);
-  await keepPicture(page, "cluster-user");
+  await saveScreenshot(page, "cluster-user");
 
   await page.getByRole("button", { name: "Sign out" }).click();
   await page.waitForResponse((response) => response.url().includes("/ui/figures") && response.status() === 401);
@@ -542,6 +542,6 @@ test("with the default `keelson serve` flags, the web UI is read-only and the me
       `../v3/kv/${call}`,
     );
   assert.deepEqual([await statusOf("range"), await statusOf("put"), await statusOf("txn")], [200, 403, 403]);
-  await keepPicture(page, "cluster-narrow");
+  await saveScreenshot(page, "cluster-narrow");
   await page.close();
 });

@@ -8,7 +8,7 @@ import { headlineOf } from "../../web/cluster/headline.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { readLevel } from "../../web/cluster/keys/key-tree.ts";
 import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
-import type { KeyValue, MemberCalls, RangeQuestion } from "../../web/cluster/member-calls.ts";
+import type { KeyValue, MemberCalls, RangeQuery } from "../../web/cluster/member-calls.ts";
 
 /** Returns the headline for a cluster. "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */
 function said(members: string): string {
@@ -77,7 +77,7 @@ function store(keys: readonly string[]): { readonly calls: MemberCalls; read: nu
   const counted = {
     read: 0,
     calls: {
-      range: async ({ from, to, limit = Number.POSITIVE_INFINITY, countOnly = false }: RangeQuestion) => {
+      range: async ({ from, to, limit = Number.POSITIVE_INFINITY, countOnly = false }: RangeQuery) => {
         const found = sorted.filter((key) =>
           to === undefined ? key === from : key >= from && (to === "\0" || key < to),
         );

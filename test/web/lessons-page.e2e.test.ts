@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BrowserContextOptions, Page } from "playwright-core";
-import { assertAccessible, keepPicture, skip, useBrowser, useBuiltSite } from "./browser.ts";
+import { assertAccessible, saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
 
 const site = useBuiltSite();
 const newPage = useBrowser();
@@ -47,7 +47,7 @@ test("an unanswered lesson question hides suggestions, branches and verdicts", {
   const page = await visit("#lesson=log-repair&question=2&at=3000");
   await headline(page, /What happens to kiwi and plum/);
   await page.locator(".entry", { hasText: "k0=kiwi" }).first().waitFor();
-  await keepPicture(page, "lesson-question");
+  await saveScreenshot(page, "lesson-question");
   assert.equal(await page.locator(".acting, .branches, .happenings, .verdict, [data-state~=conflicting]").count(), 0);
   assert.equal(await page.getByText("not committed").count(), 0);
   await page.evaluate("location.hash = '#lesson=election&question=2'");
@@ -70,7 +70,7 @@ test("on a phone with reduced motion, a lesson stops at its explanation", { skip
   await click(page, "Yes, 4 of 5 are a majority");
   await page.getByText("The answer is “No, a majority isn't enough here”.").waitFor();
   await page.getByRole("button", { name: "Play", exact: true }).waitFor();
-  await keepPicture(page, "lesson-narrow");
+  await saveScreenshot(page, "lesson-narrow");
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
   await page.context().close();
 });

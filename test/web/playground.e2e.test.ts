@@ -10,7 +10,7 @@ import { parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.t
 import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, keepPicture, skip, useBrowser, useBuiltSite } from "./browser.ts";
+import { assertAccessible, saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
 
 const directory = temporaryDirectory();
 const place = `${useBuiltSite()}index.html`;
@@ -48,7 +48,7 @@ test("the playground plays an election automatically, and can step back and fort
   await page.keyboard.press("e");
   await titleOf(page, /a3 wins the election for term 1/);
   await member(page, "a3", /leads term 1/);
-  await keepPicture(page, "playground-election");
+  await saveScreenshot(page, "playground-election");
   await page.keyboard.press("ArrowLeft");
   await member(page, "a3", /candidate/);
   await page.keyboard.press("ArrowRight");
@@ -119,7 +119,7 @@ test("a link gives the same run in another browser and in Node", { skip }, async
   const link = new URL(first.url()).hash;
   const second = await visit(link, { colorScheme: "dark", viewport: { width: 1280, height: 720 } });
   await titleOf(second, /It reaches 3 of 5 members, so writes still commit/);
-  await keepPicture(second, "playground-partition-dark");
+  await saveScreenshot(second, "playground-partition-dark");
   const files = [await savedFile(first), await savedFile(second)];
   const { plan, at } = await readLink(link);
   const { traceHash } = runScenario(scenarioFor(plan, at + 100));
@@ -156,7 +156,7 @@ test("a link from another version runs only after confirmation, including on a p
     .getByText(/made by Keelson 0\.0\.7/)
     .waitFor();
   await titleOf(page, /The run has not started/);
-  await keepPicture(page, "playground-other-version");
+  await saveScreenshot(page, "playground-other-version");
   await page.keyboard.press("Enter");
   await titleOf(page, /a3 leads/);
   await page.waitForFunction("!location.hash.endsWith('v=0.0.7')");
@@ -201,7 +201,7 @@ test("a run with an injected bug survives a reload, and is saved without the bug
   await titleOf(page, /k0=fig was acknowledged, and is gone/);
   await page.getByRole("button", { name: "With the bug", pressed: true }).waitFor();
   await page.getByRole("region", { name: "Clients" }).getByText("written, then lost").waitFor();
-  await keepPicture(page, "playground-broken");
+  await saveScreenshot(page, "playground-broken");
   await assertAccessible(page);
   // Without the bug, this moment says that fig commits only with an entry of term 3.
   await page.getByRole("button", { name: /copies fig to n3 and n4/ }).click();
@@ -269,7 +269,7 @@ test("`keelson playground FILE` opens the file under a strict content security p
 test("the playground fits a phone screen without horizontal scrolling", { skip }, async () => {
   const page = await visit("#seed=1&at=1000", { viewport: { width: 390, height: 844 }, hasTouch: true });
   await member(page, "a3", /leads/);
-  await keepPicture(page, "playground-narrow");
+  await saveScreenshot(page, "playground-narrow");
   const width = Number(await page.evaluate("document.documentElement.scrollWidth"));
   assert.ok(width <= 390, `the page is ${width} px wide`);
   await page.context().close();

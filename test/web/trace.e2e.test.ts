@@ -17,7 +17,7 @@ import { KEELSON } from "../support/repository.ts";
 import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { failingSeeds, PROGRAMS, SEEDS_MAX } from "../testing/programs.ts";
-import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
+import { assertAccessible, errorsOf, saveScreenshot, skip, useBrowser } from "./browser.ts";
 
 const directory = temporaryDirectory();
 const plain = path.join(directory, "run.jsonl");
@@ -130,7 +130,7 @@ for (const file of [plain, packed]) {
   test(`${path.basename(file)} opens on an overview with its notable moments`, { skip }, async () => {
     const { page, errors } = await open([file]);
     await title(page, WHOLE);
-    await keepPicture(page, `trace-whole-${path.extname(file).slice(1)}`);
+    await saveScreenshot(page, `trace-whole-${path.extname(file).slice(1)}`);
     await page.getByRole("button", { name: /No leader for .* then n3 leads term 6/ }).click();
     await page.getByRole("heading", { name: "What changed at 8.000 s" }).waitFor();
     assert.deepEqual(errors, []);
@@ -143,7 +143,7 @@ test("without a file, the trace viewer offers an example", { skip }, async () =>
   await assertAccessible(page);
   await page.getByRole("button", { name: "Show an example" }).click();
   await title(page, /leads/);
-  await keepPicture(page, "trace-example");
+  await saveScreenshot(page, "trace-example");
   await page.keyboard.press("ArrowRight");
   await page.getByRole("button", { name: /^n2/ }).click();
   await page.getByRole("heading", { name: "Why does n2 have no leader?" }).waitFor();
@@ -156,7 +156,7 @@ test("shortcuts step through events and elections, and the URL stores the positi
   for (let election = 1; election <= 6; election++) await page.keyboard.press("e");
   await title(page, "n3 wins the election for term 6");
   await page.getByText("candidate → leader").waitFor();
-  await keepPicture(page, "trace-election");
+  await saveScreenshot(page, "trace-election");
   const at = await cursor(page);
   await page.keyboard.press("ArrowRight");
   assert.ok(Number(await cursor(page)) > Number(at));
@@ -188,7 +188,7 @@ test("a search finds events by member and type, and stepping visits the matches"
   await page.keyboard.press("Enter");
   await page.keyboard.press("ArrowRight");
   assert.match((await page.getByRole("slider").getAttribute("aria-valuetext")) ?? "", /n3.*RequestVote/);
-  await keepPicture(page, "trace-search");
+  await saveScreenshot(page, "trace-search");
 });
 
 test("a corrupt trace reports the line and the reason, and shows the earlier events", { skip }, async () => {
@@ -201,7 +201,7 @@ test("a corrupt trace reports the line and the reason, and shows the earlier eve
   await page.getByText("Not JSON. Everything before that line is shown.").waitFor();
   await page.getByText("Show line 10,000").click();
   await page.getByText("<script>alert(1)</script>").waitFor();
-  await keepPicture(page, "trace-damaged");
+  await saveScreenshot(page, "trace-damaged");
   await page.keyboard.press("e");
   await title(page, "n1 wins the election for term 1");
   assert.deepEqual(errors, []);
@@ -219,7 +219,7 @@ test("a trace with a violation opens at its cause, and runs are listed with verd
   await title(page, "2 runs: 1 failed, 1 passed");
   await page.getByRole("button", { name: "seed 7 (broken.jsonl)" }).click();
   await page.getByText("Rule broken: my rule").waitFor();
-  await keepPicture(page, "trace-broken");
+  await saveScreenshot(page, "trace-broken");
   await page.goBack();
   await page.getByRole("button", { name: "seed 7 (run.jsonl)" }).click();
   await title(page, WHOLE);
@@ -238,7 +238,7 @@ test("the trace viewer counts hidden heartbeats and operations that don't fit", 
   const words = (await paintingAt(page, LAPTOP)).texts.map(({ text }) => text);
   const rows = words.filter((text) => text === " get ").length;
   assert.ok(rows > 0 && words.includes(`${18 - rows} more`), words.join());
-  await keepPicture(page, "trace-crowded");
+  await saveScreenshot(page, "trace-crowded");
   assert.deepEqual(errors, []);
 });
 
@@ -261,7 +261,7 @@ test("two runs are compared at their first difference, even if one ends early", 
       .textContent();
   assert.match((await eventOf("one.jsonl")) ?? "", new RegExp(`^Event ${shared + 1}: 0001 `));
   assert.match((await eventOf("other.jsonl")) ?? "", new RegExp(`^Event ${shared + 1}: 0004 `));
-  await keepPicture(page, "trace-comparison");
+  await saveScreenshot(page, "trace-comparison");
   await assertAccessible(page);
   await page.getByRole("button", { name: "Back to one run" }).click();
   await page.getByRole("combobox", { name: "Compare with" }).selectOption("2");
@@ -302,7 +302,7 @@ test("100 runs are listed by name, each with its recorded verdict", { skip }, as
   assert.match((await row("simple-1, seed 11").textContent()) ?? "", /No verdict/);
   assert.match((await row("large.jsonl (10)").textContent()) ?? "", /No verdict.*Corrupt at line 1/);
   assert.match((await row("gone.jsonl").textContent()) ?? "", /gone.jsonl no longer exists/);
-  await keepPicture(page, "trace-runs");
+  await saveScreenshot(page, "trace-runs");
   await assertAccessible(page);
   await page.getByRole("button", { name: "simple-1, seed 99" }).click();
   await page.reload();
@@ -323,7 +323,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   await page.getByText(cause.proof).waitFor();
   await page.getByText("K: 0002 returned nothing, not v.").waitFor();
   const { texts, lastStroke } = await paintingAt(page, LAPTOP);
-  await keepPicture(page, "trace-student");
+  await saveScreenshot(page, "trace-student");
   await assertAccessible(page);
   await assertOnFirstScreen(page, ".steps li, .advice");
   assert.equal(await page.locator(".guess .advice").count(), cause.certainty === "guess" ? 1 : 0);
@@ -340,7 +340,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   assert.ok(headings({ texts }).length > 1);
   assert.equal(headings(await paintingAt(page, { width: 390, height: 800 })).length, 1);
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
-  await keepPicture(page, "trace-student-narrow");
+  await saveScreenshot(page, "trace-student-narrow");
   await page.locator(".steps button").first().click();
   await page.getByRole("button", { name: "Show the cause" }).click();
   await title(page, cause.title);
@@ -352,7 +352,7 @@ test("the trace viewer warns about an overloaded machine above the verdict", { s
   const { page } = await open([courseTrace("busy.jsonl", judged(run, UNANSWERED))]);
   await page.locator(".failures").waitFor();
   assert.match((await page.locator(".headline").textContent()) ?? "", /^The machine was busy/);
-  await keepPicture(page, "trace-busy");
+  await saveScreenshot(page, "trace-busy");
 });
 
 test("message arrows are labelled and clickable, and roles are inferred from messages", { skip }, async () => {
@@ -371,7 +371,7 @@ test("message arrows are labelled and clickable, and roles are inferred from mes
   for (const name of ["0000 leads term 1", "0002 leads term 2", "0003 follower, term 2"]) {
     await page.getByRole("button", { name }).waitFor();
   }
-  await keepPicture(page, "trace-message");
+  await saveScreenshot(page, "trace-message");
   await assertAccessible(page);
   assert.deepEqual(errors, []);
 });
@@ -410,7 +410,7 @@ test("with seven lanes, the diagnosis is visible without scrolling, and spare ma
   await page.getByText("5 to 7 members").waitFor();
   await page.getByRole("button", { name: "n7 not a member" }).waitFor();
   assert.equal(await page.locator(".lane-label").count(), 7);
-  await keepPicture(page, "trace-spares");
+  await saveScreenshot(page, "trace-spares");
   assert.deepEqual(errors, []);
 });
 
@@ -435,7 +435,7 @@ test("apps and services have lanes without Raft state, and a failed test shows i
   const text = (await page.locator("body").textContent()) ?? "";
   assert.match(text, /pause idle for 5000 ms.*Error: unexpected: \[7\]/s);
   assert.doesNotMatch(text, /not a member|log unknown|0 operations/);
-  await keepPicture(page, "trace-apps");
+  await saveScreenshot(page, "trace-apps");
   assert.deepEqual(errors, []);
 });
 
@@ -476,7 +476,7 @@ test("`keelson check --html` writes a page that shows the non-linearizable opera
   await page.getByText("Called at 5.123, returned at 6, line 4.").waitFor();
   await page.getByText("No operation ever wrote 7.").waitFor();
   await assertAccessible(page);
-  await keepPicture(page, "trace-violation");
+  await saveScreenshot(page, "trace-violation");
   await page.keyboard.press("ArrowLeft");
   await page.getByText(/Called at 2, line 3\. Its outcome is unknown/).waitFor();
   await page.getByRole("region", { name: "Operations" }).getByText("write(1)").click();
@@ -534,7 +534,7 @@ for (const [name, ...shown] of [
     const { y = 0, height = Infinity } = (await table.boundingBox()) ?? {};
     assert.ok(y + height <= 900, `the table ends at ${y + height} px`);
     assert.equal((await page.locator("[data-holds]").count()) > 0, name === "deposed-leader");
-    await keepPicture(page, `program-${name}`);
+    await saveScreenshot(page, `program-${name}`);
     await assertAccessible(page);
 
     await page.getByRole("button", { name: "more" }).last().click();

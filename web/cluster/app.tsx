@@ -10,7 +10,7 @@ import { Data } from "./data.tsx";
 import { accessOf, headlineOf, isMajorityUp } from "./headline.ts";
 import { CallError, MemberCalls } from "./member-calls.ts";
 import { Charts } from "./members/charts-panel.tsx";
-import { pausesOf } from "./members/lanes.ts";
+import { leaderGapsOf } from "./members/lanes.ts";
 import { Members } from "./members/members.tsx";
 import { ago, counted } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
@@ -122,7 +122,7 @@ interface ClusterProps extends Feed {
 function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps): JSX.Element {
   const { answer: rights } = usePolled(() => calls.rights());
   const { members } = state;
-  const pauses = pausesOf(state, now);
+  const pauses = leaderGapsOf(state, now);
   const { first, second } = problem === undefined ? headlineOf(members, { pauses, now }) : silence(state, now);
   const isAnswering = problem === undefined;
   const hasMajority = isAnswering && isMajorityUp(members);

@@ -2,7 +2,7 @@
 import type { Rights } from "../../src/server/ui/status.ts";
 import type { MemberState } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
-import type { Pause } from "./members/lanes.ts";
+import type { LeaderGap } from "./members/lanes.ts";
 import { ago, counted, duration, inWords } from "./numbers.ts";
 
 export interface Headline {
@@ -52,7 +52,7 @@ export function leaderIn(members: readonly MemberState[]): MemberState | undefin
 
 export function headlineOf(
   members: readonly MemberState[],
-  { pauses, now }: { readonly pauses: readonly Pause[]; readonly now: number },
+  { pauses, now }: { readonly pauses: readonly LeaderGap[]; readonly now: number },
 ): Headline {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const down = voters.filter(({ isUp }) => !isUp);
@@ -130,7 +130,7 @@ function alarmIn(members: readonly MemberState[]): Headline | undefined {
 }
 
 /** Describes the most recent leader change, or names the current leader if no change was observed. */
-function story(members: readonly MemberState[], pauses: readonly Pause[], now: number): string {
+function story(members: readonly MemberState[], pauses: readonly LeaderGap[], now: number): string {
   const nameOf = (id: string | undefined): string =>
     members.find((member) => member.id === id)?.name ?? "a removed member";
   const last = pauses.at(-1);

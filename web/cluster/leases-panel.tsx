@@ -40,7 +40,7 @@ export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Elemen
               This member cannot reach a quorum. These lists may be out of date, and the remaining TTLs are unknown.
             </p>
           )}
-          <Contests leases={leases} {...rest} />
+          <LocksAndElections leases={leases} {...rest} />
           <LeaseList leases={leases} {...rest} />
         </>
       )}
@@ -48,7 +48,7 @@ export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Elemen
   );
 }
 
-function Contests({ leases, now }: Shown): JSX.Element {
+function LocksAndElections({ leases, now }: Shown): JSX.Element {
   const { contests, contestCount, isRestricted } = leases;
   return (
     <>
@@ -62,14 +62,14 @@ function Contests({ leases, now }: Shown): JSX.Element {
       )}
       <ul class="contests">
         {contests.map((contest, place) => (
-          <ContestRow key={place} contest={contest} leases={leases} now={now} />
+          <LockRow key={place} contest={contest} leases={leases} now={now} />
         ))}
       </ul>
     </>
   );
 }
 
-function ContestRow({
+function LockRow({
   contest: { name, holder, blockedBy, waiting },
   leases,
   now,

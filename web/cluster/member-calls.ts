@@ -25,8 +25,8 @@ export class CallError extends Error {
 
 /** A larger response is abandoned: a page of keys may have values of a megabyte each. */
 const ANSWER_BYTES_MAX = 8_000_000;
-const FIGURES_MS_MAX = 2500;
-const SURVEY_MS_MAX = 15_000;
+const STATUS_TIMEOUT_MS = 2500;
+const OVERVIEW_TIMEOUT_MS = 15_000;
 /** The maximum number of lease TTLs per request. See src/server/ui/serve-ui.ts. */
 const TIMED_MAX = 300;
 
@@ -69,14 +69,14 @@ export function keyValueOf(kv: JsonKeyValue): KeyValue {
   };
 }
 
-export interface RangeAnswer {
+export interface RangeResult {
   readonly kvs: readonly KeyValue[];
   /** The number of keys in the whole range. */
   readonly count: number;
   readonly revision: number;
 }
 
-export interface RangeQuestion {
+export interface RangeQuery {
   readonly from: Bytes;
   /** The exclusive end of the range. If omitted, only the key `from` is read. */
   readonly to?: Bytes;
@@ -103,28 +103,28 @@ export class MemberCalls {
   }
 
   status(seconds: number): Promise<ClusterStatus> {
-    return this.#get(`figures?seconds=${seconds}`, FIGURES_MS_MAX);
+    return this.#get(`figures?seconds=${seconds}`, STATUS_TIMEOUT_MS);
   }
 
   rights(): Promise<Rights> {
-    return this.#get("rights", SURVEY_MS_MAX);
+    return this.#get("rights", OVERVIEW_TIMEOUT_MS);
   }
 
   /** `timed` lists additional leases whose remaining time is needed, by hexadecimal id. */
   leases(timed: readonly string[]): Promise<LeaseOverview> {
     const query = new URLSearchParams(timed.slice(0, TIMED_MAX).map((id): [string, string] => ["time", id]));
-    return this.#get(`leases?${query}`, SURVEY_MS_MAX);
+    return this.#get(`leases?${query}`, OVERVIEW_TIMEOUT_MS);
   }
 
   /** Downloads a trace of the cluster's last 30 seconds. */
   async trace(): Promise<Blob> {
-    return (await reach("last-30-s.jsonl", { headers: this.#headers() })).blob();
+    return (await fetchOrThrow("last-30-s.jsonl", { headers: this.#headers() })).blob();
   }
 
   /** Transfers leadership to the member with this decimal ID, and resolves when the transfer is complete. */
   async moveLeader(targetID: string): Promise<void> {
     const headers = { ...this.#headers(), "keelson-forward": "leader" };
-    await reach("../v3/maintenance/transfer-leadership", {
+    await fetchOrThrow("../v3/maintenance/transfer-leadership", {
       method: "POST",
       headers,
       body: JSON.stringify({ targetID }),
@@ -140,11 +140,11 @@ export class MemberCalls {
   /** Like `call`, for a streaming response. */
   open(path: string, question: object, signal?: AbortSignal): Promise<Response> {
     const init = { method: "POST", headers: this.#headers(), body: JSON.stringify(question) };
-    return reach(`../v3/${path}`, signal === undefined ? init : { ...init, signal });
+    return fetchOrThrow(`../v3/${path}`, signal === undefined ? init : { ...init, signal });
   }
 
   /** A serializable read, which also works without a majority. */
-  async range({ from, to, limit, keysOnly, countOnly, revision }: RangeQuestion): Promise<RangeAnswer> {
+  async range({ from, to, limit, keysOnly, countOnly, revision }: RangeQuery): Promise<RangeResult> {
     const answer = await this.call<{ header?: { revision?: string }; kvs?: JsonKeyValue[]; count?: string }>(
       "kv/range",
       {
@@ -162,7 +162,7 @@ export class MemberCalls {
   }
 
   async #get<Answer>(path: string, timeoutMs: number): Promise<Answer> {
-    const response = await reach(path, { headers: this.#headers(), signal: AbortSignal.timeout(timeoutMs) });
+    const response = await fetchOrThrow(path, { headers: this.#headers(), signal: AbortSignal.timeout(timeoutMs) });
     return (await response.json().catch(() => Promise.reject(noAnswer()))) as Answer;
   }
 
@@ -171,7 +171,7 @@ export class MemberCalls {
   }
 }
 
-async function reach(path: string, init: RequestInit): Promise<Response> {
+async function fetchOrThrow(path: string, init: RequestInit): Promise<Response> {
   let response: Response;
   try {
     response = await fetch(path, init);

@@ -8,7 +8,7 @@ import { TopBar } from "../shared/top-bar.tsx";
 import { Words } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
 import { demonstrationOf } from "./bugs/demonstrations.ts";
-import { orderFile, planOf, save } from "./files.ts";
+import { saveCommandFor, planOf, save } from "./files.ts";
 import { KEYS, press } from "./keys.ts";
 import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
@@ -139,7 +139,7 @@ export function App(): JSX.Element {
               cutLink={({ isNext, ...cut }) => {
                 const act = cutAt(moment, cut);
                 if (act === undefined) return;
-                if (isNext) playground.actAsWell(act);
+                if (isNext) playground.actInSameBranch(act);
                 else playground.act(act);
               }}
             />
@@ -241,7 +241,7 @@ function usePlayground(): {
       else if (data.type === "unreadable") made.showNotice(data.reason);
     });
     const files = {
-      save: async () => worker.postMessage(await orderFile(made)),
+      save: async () => worker.postMessage(await saveCommandFor(made)),
       open: async (file: File) => worker.postMessage({ type: "read", text: await file.text(), file: file.name }),
     };
     return { playground: made, files };

@@ -11,7 +11,7 @@ const REMARK = "Playground: ";
 const AFTER_MS = 100;
 
 /** Builds the command that makes the worker write the displayed run as a file. */
-export async function orderFile(playground: Playground): Promise<WorkerCommand> {
+export async function saveCommandFor(playground: Playground): Promise<WorkerCommand> {
   const untilMs = Math.ceil(playground.at) + AFTER_MS;
   const remark = `${REMARK}${await formatLink(playground, KEELSON_VERSION)}`;
   return { type: "write", scenario: playground.scenario(untilMs), remark };

@@ -170,7 +170,7 @@ export class Playground {
   }
 
   /** Adds an action like `act`, but replaces the current branch instead of keeping it. */
-  actAsWell(act: Act): void {
+  actInSameBranch(act: Act): void {
     const { plan } = this;
     this.act(act);
     this.branches = this.branches.filter((branch) => branch.plan !== plan);

@@ -24,7 +24,7 @@ const SUGGESTIONS_MAX = 5;
 const DELAY_MS = 300;
 
 /** Returns a factory for acts at the displayed time. */
-function doing({ at }: Moment): (verb: Verb, ...args: readonly string[]) => Act {
+function actFactoryAt({ at }: Moment): (verb: Verb, ...args: readonly string[]) => Act {
   const time = Math.round(at * 1000) / 1000;
   return (verb, ...args) => ({ verb, args, at: time });
 }
@@ -44,7 +44,7 @@ export function suggestionsFor(
   }: { readonly recording: Recording; readonly chips: readonly Chip[]; readonly acts: readonly Act[] },
 ): readonly Suggestion[] {
   const { view, members, voters, leader, cutOff } = moment;
-  const act = doing(moment);
+  const act = actFactoryAt(moment);
   const down = members.filter(
     (member) => view.replicas[member]?.status === "dead" && lastVerb(acts, member) === "crash",
   );
@@ -79,7 +79,7 @@ export function suggestionsFor(
 function suggestReplacement(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
   const { view, members, voters, leader } = moment;
   if (leader === undefined || isBareCore(moment)) return [];
-  const act = doing(moment);
+  const act = actFactoryAt(moment);
   const lost = members.filter((member) => hasLostDisk(moment, member));
   const learners = view.replicas[leader]?.membership?.learners ?? [];
   const gone = lost.find((member) => voters.includes(member) || learners.includes(member));
@@ -106,7 +106,7 @@ export function keptDiskText(member: string): string {
 function suggestWipe(member: string, moment: Moment): Suggestion {
   const left = moment.voters.filter((voter) => voter !== member && !hasLostDisk(moment, voter));
   const isFatal = left.length * 2 <= moment.voters.length;
-  const acts = [doing(moment)("wipe", member)];
+  const acts = [actFactoryAt(moment)("wipe", member)];
   return { label: "Erase its disk", acts, ...(isFatal && { refusal: keptDiskText(member) }) };
 }
 
@@ -116,14 +116,14 @@ function putOfFreshValue(moment: Moment, acts: readonly Act[]): Act {
   const word = WORDS[written % WORDS.length] ?? "";
   const round = Math.floor(written / WORDS.length);
   const value = round === 0 ? word : `${word}${round + 1}`;
-  return doing(moment)("put", memberToAsk(moment), `k${written % 3}`, value);
+  return actFactoryAt(moment)("put", memberToAsk(moment), `k${written % 3}`, value);
 }
 
 /** All actions on a member. */
 export function actsOn(member: string, moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
   const { view, members, leader, cutOff } = moment;
   if (hasLostDisk(moment, member)) return suggestReplacement(moment, acts);
-  const act = doing(moment);
+  const act = actFactoryAt(moment);
   const status = view.replicas[member]?.status;
   const others = members.filter((other) => other !== member);
   const isApart = others.some((other) => isCut(view.partition, member, other) || isCut(view.partition, other, member));
@@ -167,7 +167,7 @@ export function actsOnLink(
   { from, to }: { readonly from: string; readonly to: string },
   moment: Moment,
 ): readonly Suggestion[] {
-  const act = doing(moment);
+  const act = actFactoryAt(moment);
   const { partition } = moment.view;
   const [there, back] = [isCut(partition, from, to), isCut(partition, to, from)];
   const both = `${from}-${to}`;
@@ -191,7 +191,7 @@ export function actsOnMessage(moment: Moment, recording: Recording, chip: Chip):
 /** All actions on the whole cluster. */
 export function actsOnAll(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
   const { leader } = moment;
-  const act = doing(moment);
+  const act = actFactoryAt(moment);
   const asked = memberToAsk(moment);
   const puts = acts.filter(({ verb }) => verb === "put" || verb === "swap");
   const last = puts.at(-1);

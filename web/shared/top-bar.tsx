@@ -13,10 +13,10 @@ export interface TopBarProps {
 }
 
 /** When a member serves these pages under /ui/, the cluster's web UI is the index page. */
-const OF_MEMBER: TopBarProps["places"] = /\/ui\/[^/]*$/.test(location.pathname) ? { cluster: "./" } : {};
+const MEMBER_PAGE_URLS: TopBarProps["places"] = /\/ui\/[^/]*$/.test(location.pathname) ? { cluster: "./" } : {};
 
 export function TopBar({ page, places: others, facts = [], children }: TopBarProps): JSX.Element {
-  const places = { ...OF_MEMBER, ...others };
+  const places = { ...MEMBER_PAGE_URLS, ...others };
   const names = Object.keys(PAGES) as PageName[];
   return (
     <header class="top-bar">

@@ -28,7 +28,7 @@ export function usePageKeys(search?: () => void): {
   const [areKeysShown, setKeysShown] = useState(false);
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
-      if (hasOtherUse(event)) return;
+      if (isBrowserShortcutOrTyping(event)) return;
       if (event.key === "/" && search !== undefined) search();
       else if (event.key === "?") setKeysShown((areShown) => !areShown);
       else if (event.key.toLowerCase() === "p") {
@@ -74,7 +74,7 @@ export function useKeys(actions: KeyActions): void {
     };
     const press = (event: KeyboardEvent): void => {
       const { target, key, shiftKey } = event;
-      if (hasOtherUse(event)) return;
+      if (isBrowserShortcutOrTyping(event)) return;
       const { walk, member, zoom, reset, clear, moveMember, explain } = latest.current;
       const goal = GOALS[key.toLowerCase()];
       const direction = shiftKey ? -1 : 1;
@@ -102,6 +102,6 @@ export function useKeys(actions: KeyActions): void {
 }
 
 /** Whether the key press is a browser shortcut or text input, and so must not trigger a page shortcut. */
-export function hasOtherUse({ ctrlKey, metaKey, altKey, target }: KeyboardEvent): boolean {
+export function isBrowserShortcutOrTyping({ ctrlKey, metaKey, altKey, target }: KeyboardEvent): boolean {
   return ctrlKey || metaKey || altKey || target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
 }

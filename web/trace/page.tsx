@@ -22,7 +22,7 @@ import { Viewer } from "./viewer.tsx";
 /** Opens traces from drag and drop, the file picker, or the URL (`?file=files/0/run.jsonl`). */
 export function Page(): JSX.Element {
   const [sources, setSources] = useState<readonly Source[]>([]);
-  const [chosen, setChosen] = useState(placeInAddress);
+  const [chosen, setChosen] = useState(runIndexInUrl);
   const [compared, setCompared] = useState<number>();
   const [problem, setProblem] = useState<string>();
   const [isDragging, setDragging] = useState(false);
@@ -45,7 +45,7 @@ export function Page(): JSX.Element {
   // The browser's back button leads from a run to the list.
   useEffect(() => {
     const follow = (): void => {
-      setChosen(placeInAddress());
+      setChosen(runIndexInUrl());
       setCompared(undefined);
     };
     addEventListener("popstate", follow);
@@ -113,7 +113,7 @@ export function Page(): JSX.Element {
 }
 
 /** Returns the index of the run that the URL selects. `?run=3` selects the third run. */
-function placeInAddress(): number | undefined {
+function runIndexInUrl(): number | undefined {
   const run = new URLSearchParams(location.search).get("run");
   return run === null ? undefined : Number(run) - 1;
 }

@@ -8,7 +8,7 @@ import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
 import { useGestures } from "./gestures.ts";
 import { Detail } from "./paint/detail.ts";
 import { OperationRows } from "./paint/operations.ts";
-import { type PaintedPanel, paintTimeline, type TimelinePicture, thingAt } from "./paint/timeline.ts";
+import { type PaintedPanel, paintTimeline, type TimelinePicture, hitTest } from "./paint/timeline.ts";
 
 /** The element under the pointer. */
 export type Target =
@@ -49,7 +49,7 @@ export function Timeline({
   const targetAt = (x: number, y: number): Target | undefined => {
     const panel = panelAt(painted.current, x);
     if (panel === undefined) return undefined;
-    const thing = thingAt(panel, { x, y });
+    const thing = hitTest(panel, { x, y });
     if (thing !== undefined && "row" in thing) return { kind: "message", row: thing.row };
     if (thing !== undefined) return { kind: "operation", operation: thing.operation };
     const member = members[Math.floor((y - heights.axis) / heights.lane)];

@@ -67,14 +67,14 @@ export class Receiver {
         return data(frame);
       case FRAME.headers:
         requireStream(frame);
-        if ((frame.flags & FLAG.priority) !== 0) requireOtherDependency(frame);
+        if ((frame.flags & FLAG.priority) !== 0) rejectSelfDependency(frame);
         return headerBlock(this.headers.begin(frame));
       case FRAME.continuation:
         return headerBlock(this.headers.continue(frame));
       case FRAME.priority:
         requireStream(frame);
         requireLength(frame, 5);
-        requireOtherDependency(frame);
+        rejectSelfDependency(frame);
         return NOTHING; // RFC 9113 deprecates priorities, and they may be ignored
       case FRAME.resetStream:
         requireStream(frame);
@@ -146,7 +146,7 @@ function requireLength({ type, payload }: Frame, length: number): void {
 }
 
 /** RFC 7540, §5.3.1: a stream can't depend on itself. */
-function requireOtherDependency({ flags, stream, payload }: Frame): void {
+function rejectSelfDependency({ flags, stream, payload }: Frame): void {
   const dependency = readUint32(payload, (flags & FLAG.padded) === 0 ? 0 : 1) & 0x7fff_ffff;
   if (dependency === stream) throw new ConnectionError(ERROR.protocol, `stream ${stream} depends on itself`);
 }

@@ -88,7 +88,7 @@ export class Sender implements StreamPort {
     this.controlBytes = 0;
     this.signalled = true; // suppresses `outputReady` for frames queued during this call
     this.wasEnqueued = false;
-    const isDone = this.giveTurns();
+    const isDone = this.serveStreams();
     this.signalled = false;
     if (this.wasEnqueued || !isDone) this.signal();
     return this.output.take();
@@ -230,26 +230,26 @@ export class Sender implements StreamPort {
   // ---- round-robin scheduling
 
   /** Serves the queued streams. Returns true if everything that flow control allows has been sent. */
-  private giveTurns(): boolean {
+  private serveStreams(): boolean {
     if (this.windowsGrew) this.unblock();
     const fresh = this.fresh;
     this.fresh = [];
     let bytesLeft = TURN_BYTES;
     let at = 0;
-    for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.giveTurn(fresh[at] as Stream);
+    for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.serveStream(fresh[at] as Stream);
     if (at < fresh.length) this.fresh = [...fresh.slice(at), ...this.fresh];
     bytesLeft = Math.max(bytesLeft, 1); // a flood of small responses must not starve large ones
     // A stream with still more data comes back at the end of the set, and is visited again.
     for (const stream of this.continuing) {
       if (bytesLeft <= 0 || this.window <= 0) break;
       this.continuing.delete(stream);
-      bytesLeft -= this.giveTurn(stream);
+      bytesLeft -= this.serveStream(stream);
     }
     return this.fresh.length === 0 && (this.continuing.size === 0 || this.window <= 0);
   }
 
   /** Sends a frame of a stream's data, and its trailers if no data is left. Returns the cost. */
-  private giveTurn(stream: Stream): number {
+  private serveStream(stream: Stream): number {
     stream.isQueued = false;
     if (stream.isOver) return 0;
     const sent = this.sendData(stream);

@@ -28,7 +28,7 @@ interface LiveProps {
   readonly select: (key: Bytes) => void;
 }
 
-interface Happened {
+interface KeyEvent {
   readonly kv: KeyValue;
   readonly isDeleted: boolean;
 }
@@ -85,14 +85,14 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
 
 /** Watches a prefix, and returns the latest changes, newest first. An undefined prefix stops the watch. */
 function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
-  const [seen, setSeen] = useState<{ events: readonly Happened[]; total: number }>({ events: [], total: 0 });
+  const [seen, setSeen] = useState<{ events: readonly KeyEvent[]; total: number }>({ events: [], total: 0 });
   const [problem, setProblem] = useState("");
   useEffect(() => {
     setSeen({ events: [], total: 0 });
     setProblem("");
     if (prefix === undefined) return undefined;
     const end = new AbortController();
-    let fresh: Happened[] = [];
+    let fresh: KeyEvent[] = [];
     let arrived = 0;
     const show = (): void => {
       if (fresh.length === 0) return;

@@ -2,7 +2,7 @@
 // what will work.
 import type { KeySpan, Rights } from "../../../src/server/ui/status.ts";
 import { type Bytes, endOf } from "../bytes.ts";
-import type { KeyValue, MemberCalls, RangeAnswer, RangeQuestion } from "../member-calls.ts";
+import type { KeyValue, MemberCalls, RangeResult, RangeQuery } from "../member-calls.ts";
 
 export type KeyReader = Pick<MemberCalls, "range">;
 
@@ -29,7 +29,7 @@ export function mayReadPrefix({ isRoot, read }: Rights, prefix: Bytes): boolean 
  */
 export function permittedKeys(calls: KeyReader, { isRoot, read }: Rights): KeyReader {
   if (isRoot) return calls;
-  const range = async (question: RangeQuestion): Promise<RangeAnswer> => {
+  const range = async (question: RangeQuery): Promise<RangeResult> => {
     if (question.to === undefined) return calls.range(question);
     const { limit = Number.POSITIVE_INFINITY } = question;
     const whole = { kvs: [] as KeyValue[], count: 0, revision: 0 };

@@ -51,7 +51,7 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
         style={{ width: `${width}px`, height: `${height}px` }}
         role="img"
         tabIndex={0}
-        aria-label={spoken({ bins, windowMs }, cursor ?? now, now)}
+        aria-label={screenReaderText({ bins, windowMs }, cursor ?? now, now)}
         onPointerMove={(event) => setCursor(Math.min(now, Math.max(now - windowMs, momentAt(view, event.offsetX))))}
         onPointerLeave={() => setCursor(undefined)}
         onBlur={() => setCursor(undefined)}
@@ -61,7 +61,7 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
   );
 }
 
-function spoken({ bins, windowMs }: Bins, at: number, now: number): string {
+function screenReaderText({ bins, windowMs }: Bins, at: number, now: number): string {
   const place = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
   const { reads = 0, writes = 0, p50, p99 } = bins[place] ?? {};
   const times = p50 === undefined || p99 === undefined ? "" : `, p50 ${short(p50)} ms, p99 ${short(p99)} ms`;

@@ -7,7 +7,7 @@ import { font, hatch } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
 import { ago, count, counted, duration, short } from "../numbers.ts";
-import { lanesOf, type Pause, pausesOf } from "./lanes.ts";
+import { lanesOf, type LeaderGap, leaderGapsOf } from "./lanes.ts";
 
 /** The available time windows and their bin counts. Shorter windows let a recently started cluster fill the chart. */
 const WINDOWS = [
@@ -114,7 +114,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   const binMs = windowMs / bins.length;
   const right = scale.left + scale.width;
   const lanes = lanesOf(state, now);
-  const pauses = pausesOf(state, now).filter(({ from, to }) => to - from >= 100 && to > scale.from);
+  const pauses = leaderGapsOf(state, now).filter(({ from, to }) => to - from >= 100 && to > scale.from);
   const chartsTop = lanes.size * LANE * rem;
   const bottoms = [chartsTop + (GAP + CHART) * rem, chartsTop + 2 * (GAP + CHART) * rem] as const;
   context.clearRect(0, 0, view.width, view.height);
@@ -124,7 +124,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   const taken: Taken[] = [];
   // Paint the most recent gap first, so that its label takes priority if labels overlap.
   for (const pause of pauses.toReversed())
-    taken.push(...paintPause(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
+    taken.push(...paintLeaderGap(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
   const write = (
     text: string,
     x: number,
@@ -285,7 +285,7 @@ interface Taken {
 }
 
 /** Paints a period without a leader. Returns the extent of its label, if one was drawn. */
-function paintPause(
+function paintLeaderGap(
   context: CanvasRenderingContext2D,
   palette: Palette,
   {
@@ -297,7 +297,7 @@ function paintPause(
     now,
     taken,
   }: {
-    readonly pause: Pause;
+    readonly pause: LeaderGap;
     readonly scale: TimeScale;
     readonly top: number;
     readonly bottom: number;

@@ -4,7 +4,7 @@ import type { RoleChange } from "../../../src/server/ui/status.ts";
 import type { ClusterState, Span } from "../cluster-state.ts";
 
 /** A link that connects this soon after startup is an initial connection, not the end of an outage. */
-const FINDING_MS = 3000;
+const INITIAL_CONNECT_MS = 3000;
 
 /** Returns each member's role history in chronological order, keyed by member ID. */
 export function lanesOf(state: ClusterState, now: number): ReadonlyMap<string, readonly Span[]> {
@@ -60,14 +60,14 @@ function seenByOthers(state: ClusterState, id: string, { from, to }: { from: num
     // a start.
     const next = witness.links.find((one) => one.member === id && one.at > at);
     const isConnected =
-      link?.isConnected ?? (next === undefined || !next.isConnected || next.at - startedAt < FINDING_MS);
+      link?.isConnected ?? (next === undefined || !next.isConnected || next.at - startedAt < INITIAL_CONNECT_MS);
     const role = standing.leader === id ? "leader" : "follower";
     return [{ from: at, to: end, role: isConnected ? role : "dead", term: standing.term }];
   });
 }
 
 /** A time without a leader. */
-export interface Pause {
+export interface LeaderGap {
   readonly from: number;
   readonly to: number;
   /** The previous and the next leader. `after` is undefined while there is still no leader. */
@@ -90,13 +90,13 @@ function removedLeaders(state: ClusterState, lanes: ReadonlyMap<string, unknown>
 }
 
 /** Returns each leader change with its leaderless interval, which may have zero length. */
-export function pausesOf(state: ClusterState, now: number): readonly Pause[] {
+export function leaderGapsOf(state: ClusterState, now: number): readonly LeaderGap[] {
   const lanes = lanesOf(state, now);
   const ofMembers = [...lanes].flatMap(([id, spans]) =>
     spans.filter(({ role }) => role === "leader").map((span) => ({ id, ...span })),
   );
   const leads = [...ofMembers, ...removedLeaders(state, lanes)].sort((a, b) => a.from - b.from || a.term - b.term);
-  const pauses: Pause[] = [];
+  const pauses: LeaderGap[] = [];
   let last: (typeof leads)[number] | undefined;
   for (const lead of leads) {
     if (last !== undefined && (lead.id !== last.id || lead.term !== last.term))

@@ -69,13 +69,13 @@ function Run({
   readonly isScripted: boolean;
   readonly back: () => void;
 }): JSX.Element {
-  const { bug, ...sound } = playground.plan;
+  const { bug, ...planWithoutBug } = playground.plan;
   const hasBug = bug !== undefined;
   const switchTo = (isOn: boolean) => {
     // At the end of one run, the other one is shown at its end, too.
     const isAtEnd = isScripted && playground.at >= endOf(shown, hasBug);
     playground.isPlaying = false;
-    playground.open(isOn ? { ...sound, bug: shown.bug } : sound, isAtEnd ? endOf(shown, isOn) : playground.at);
+    playground.open(isOn ? { ...planWithoutBug, bug: shown.bug } : planWithoutBug, isAtEnd ? endOf(shown, isOn) : playground.at);
   };
   return (
     <section class="break" aria-label="Break it">

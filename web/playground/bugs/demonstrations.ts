@@ -116,8 +116,8 @@ export const demonstrations: readonly Demonstration[] = [
  * plan.
  */
 export function demonstrationOf(plan: Plan): Demonstration | undefined {
-  const { bug, ...sound } = plan;
-  const key = keyOf(sound);
+  const { bug, ...planWithoutBug } = plan;
+  const key = keyOf(planWithoutBug);
   return demonstrations.find((each) => keyOf(each.plan) === key && (bug === undefined || bug === each.bug));
 }
 

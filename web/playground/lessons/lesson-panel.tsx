@@ -59,7 +59,7 @@ export function LessonPanel({ run }: LessonProps): JSX.Element {
   return (
     <aside class="panel lesson" aria-label="Lesson">
       <section class="lesson-task" ref={panel} tabIndex={-1}>
-        {phase === "left" ? <WayBack run={run} /> : phase !== "story" && <Answers run={run} />}
+        {phase === "left" ? <ReturnToLesson run={run} /> : phase !== "story" && <Answers run={run} />}
       </section>
       {phase !== "left" && storySoFar.length > 0 && (
         <section class="lesson-story">
@@ -109,14 +109,14 @@ function Answers({ run }: LessonProps): JSX.Element {
       </div>
       {isExplained && (
         <div class="lesson-steps">
-          <Onward run={run} />
+          <NextStepButtons run={run} />
         </div>
       )}
     </>
   );
 }
 
-function Onward({ run }: LessonProps): JSX.Element {
+function NextStepButtons({ run }: LessonProps): JSX.Element {
   const next = lessons[lessons.indexOf(run.progress.lesson) + 1];
   if (!run.isLastQuestion) {
     return (
@@ -139,7 +139,7 @@ function Onward({ run }: LessonProps): JSX.Element {
   );
 }
 
-function WayBack({ run }: LessonProps): JSX.Element {
+function ReturnToLesson({ run }: LessonProps): JSX.Element {
   const { changes } = run;
   return (
     <>

@@ -66,7 +66,7 @@ export function SidePanel({
         {explanation === broken && reasons}
         <section>
           <h2>What happens</h2>
-          <Happenings
+          <EventList
             recording={recording}
             moment={moment}
             goTo={goTo}
@@ -130,7 +130,7 @@ function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   return isAlike ? text : `${text}, seed ${seed}`;
 }
 
-function Happenings({
+function EventList({
   recording,
   isWatching,
   linesAfter,

@@ -139,7 +139,7 @@ function Labels({ playground, scale }: { readonly playground: Playground; readon
             style={{ left: `${x}px`, "--room": `${Math.max(LABEL_MIN, room)}px` }}
             data-is-short={isShort || undefined}
           >
-            <UndoButton act={act} playground={playground} isToCome={act.at > at} />
+            <UndoButton act={act} playground={playground} isInFuture={act.at > at} />
           </li>
         );
       })}
@@ -150,11 +150,11 @@ function Labels({ playground, scale }: { readonly playground: Playground; readon
 function UndoButton({
   act,
   playground,
-  isToCome,
+  isInFuture,
 }: {
   readonly act: Act;
   readonly playground: Playground;
-  readonly isToCome: boolean;
+  readonly isInFuture: boolean;
 }): JSX.Element {
   const words = describeAct(act);
   return (
@@ -163,7 +163,7 @@ function UndoButton({
       class="undo"
       title={`${words}, at ${(act.at / 1000).toFixed(3)} s. Click to undo`}
       aria-label={`Undo: ${words}`}
-      data-is-to-come={isToCome || undefined}
+      data-is-to-come={isInFuture || undefined}
       onClick={() => playground.undo(act)}
     >
       {words}

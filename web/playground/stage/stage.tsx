@@ -185,7 +185,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
         const within = replica?.log?.entries.filter(({ index }) => index >= column.from && index <= column.to) ?? [];
         const [entry] = within;
         if (replica === undefined || entry === undefined) return null;
-        if (column.isFolded) return <Slivers entries={within} replica={replica} />;
+        if (column.isFolded) return <CollapsedEntries entries={within} replica={replica} />;
         const isIneffective = readings.isIneffective(entry, at);
         return (
           <button
@@ -209,7 +209,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
 }
 
 /** Up to four thin bars for entries that are folded. */
-function Slivers({
+function CollapsedEntries({
   entries,
   replica,
 }: {

@@ -39,7 +39,7 @@ export function paintLanes(
   context.beginPath();
   context.rect(scale.left, top, scale.width, laneHeight * members.length);
   context.clip();
-  const words = paintCuts(context, palette, { recording, layout, members });
+  const words = paintPartitions(context, palette, { recording, layout, members });
   for (const [place, member] of members.entries()) {
     const lane = recording.lane(member);
     const first = Math.max(0, lane.placeAt(scale.from));
@@ -58,7 +58,7 @@ export function isBar({ role }: Pick<LaneSpan, "role">): boolean {
 
 /** A span narrower than this is drawn this wide, so that short elections can be seen on a long run. */
 const BAR_WIDTH_MIN = 3;
-const WORDS_FROM_HEIGHT = 16;
+const LABELLED_HEIGHT_MIN = 16;
 
 interface PlacedSpan {
   readonly span: LaneSpan;
@@ -103,7 +103,7 @@ function paintLane(
     [lastEnd, lastRole] = [x + Math.max(width, BAR_WIDTH_MIN), span.role ?? ""];
   }
   // Paint the crash markers last, so that they appear on top of the bars.
-  for (const one of placed) if (isDead(one)) paintDeath(context, palette, { ...one, layout, y });
+  for (const one of placed) if (isDead(one)) paintCrashMarker(context, palette, { ...one, layout, y });
 }
 
 type Painted = PlacedSpan & { readonly layout: LanesLayout; readonly y: number };
@@ -133,7 +133,7 @@ function paintLine(context: CanvasRenderingContext2D, palette: Palette, { span, 
   context.globalAlpha = 1;
 }
 
-function paintDeath(context: CanvasRenderingContext2D, palette: Palette, { x, layout, y }: Painted): void {
+function paintCrashMarker(context: CanvasRenderingContext2D, palette: Palette, { x, layout, y }: Painted): void {
   const { lineWidth, barHeight } = layout;
   context.beginPath();
   cross(context, { x, y, size: Math.max(5, barHeight * 0.45) });
@@ -157,12 +157,12 @@ function paintBar(context: CanvasRenderingContext2D, palette: Palette, painted: 
     const apart = barHeight / (isNarrow ? 6 : 3);
     hatch(context, box, { colour, lineWidth: apart / 2, apart });
   } else {
-    const edge = barHeight >= WORDS_FROM_HEIGHT ? 1.5 : 1;
+    const edge = barHeight >= LABELLED_HEIGHT_MIN ? 1.5 : 1;
     const inside = { x: x + edge, y: box.y + edge, width: width - 2 * edge, height: barHeight - 2 * edge };
     fillBox(context, box, { colour, radius });
     fillBox(context, inside, { colour: palette.surface, radius: Math.max(0, radius - edge) });
   }
-  if (barHeight >= WORDS_FROM_HEIGHT) paintWords(context, palette, { ...painted, width });
+  if (barHeight >= LABELLED_HEIGHT_MIN) paintLabel(context, palette, { ...painted, width });
 }
 
 function fillBox(
@@ -178,7 +178,7 @@ function fillBox(
 }
 
 /** Labels the visible part of a bar with the longest text that fits, if any. */
-function paintWords(context: CanvasRenderingContext2D, palette: Palette, { span, x, width, layout, y }: Painted): void {
+function paintLabel(context: CanvasRenderingContext2D, palette: Palette, { span, x, width, layout, y }: Painted): void {
   const { scale, barHeight } = layout;
   const pad = barHeight * 0.44;
   const from = Math.max(x, scale.left);
@@ -202,7 +202,7 @@ function labelCandidates({ role, term }: LaneSpan): readonly string[] {
   return role === "candidate" ? ["candidate"] : ["pre-vote"];
 }
 
-function paintCuts(
+function paintPartitions(
   context: CanvasRenderingContext2D,
   palette: Palette,
   {
@@ -223,7 +223,7 @@ function paintCuts(
       if (!withoutMajority.has(member)) continue;
       const y = top + laneHeight * place;
       hatch(context, { x, y, width, height: laneHeight }, { colour: palette.hatch, lineWidth: 1.2, apart: 5 });
-      if (barHeight < WORDS_FROM_HEIGHT || laneHeight < 44 || width < 60) continue;
+      if (barHeight < LABELLED_HEIGHT_MIN || laneHeight < 44 || width < 60) continue;
       context.font = font({ size: 12 });
       context.fillStyle = palette.ink2;
       context.textBaseline = "top";

@@ -51,7 +51,7 @@ function termOf(recording: Recording, row: number): number | undefined {
   return carried ?? (sender === undefined ? undefined : recording.lane(sender).at(event.at)?.term);
 }
 
-export interface Way {
+export interface ArrowPath {
   /** The sender's index in the recording. */
   readonly from: number;
   readonly fromX: number;
@@ -63,7 +63,7 @@ export interface Way {
 /**
  * An arrow's path, from the edge of the sender's bar or line to the receiver's. Undefined if an end isn't on the page.
  */
-export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows">, row: number): Way | undefined {
+export function arrowPathOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows">, row: number): ArrowPath | undefined {
   const { messages, replicas, endMs } = recording;
   const { scale, barHeight, members = replicas } = layout;
   const [from = 0, to = 0] = [messages.from.values[row], messages.to.values[row]];
@@ -108,7 +108,7 @@ function paintArrow(
   },
 ): void {
   const { row, colour, width, head, lost } = pen;
-  const way = wayOf(picture, row);
+  const way = arrowPathOf(picture, row);
   if (way === undefined) return;
   const fate = picture.recording.messages.outcome.values[row];
   const { fromX, fromY } = way;

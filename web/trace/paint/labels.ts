@@ -2,7 +2,7 @@
 import type { Palette } from "../../shared/term-colour.ts";
 import { type Box, font } from "../../shared/timeline/shapes.ts";
 import { labelOf } from "../event-line.ts";
-import { type ArrowsPicture, type Way, wayOf } from "./arrows.ts";
+import { type ArrowsPicture, type ArrowPath, arrowPathOf } from "./arrows.ts";
 
 const HEIGHT = 14;
 /** The copies of a broadcast that start within this many px share one label. */
@@ -17,7 +17,7 @@ export function paintLabels(
 ): void {
   const { recording, layout, rows, highlights, isDense } = picture;
   const { scale } = layout;
-  const taken: (Box & { readonly text: string; readonly way: Way })[] = [];
+  const taken: (Box & { readonly text: string; readonly way: ArrowPath })[] = [];
   const isFree = (box: Box): boolean =>
     box.x >= scale.left &&
     box.x + box.width <= scale.left + scale.width &&
@@ -29,7 +29,7 @@ export function paintLabels(
   context.lineWidth = 4;
   context.strokeStyle = palette.surface;
   for (const row of new Set([...highlights.keys(), ...(isDense ? [] : rows)])) {
-    const way = wayOf(picture, row);
+    const way = arrowPathOf(picture, row);
     if (way === undefined || way.fromX < scale.left || way.fromX > scale.left + scale.width) continue;
     const text = labelOf(recording, row);
     const isCopy = (other: (typeof taken)[number]): boolean =>
@@ -37,7 +37,7 @@ export function paintLabels(
     if (taken.some(isCopy)) continue;
     const highlight = highlights.get(row);
     context.font = font({ size: 12, weight: highlight === undefined ? 400 : 600 });
-    const box = placesBeside(way, context.measureText(text).width, way.from >= recording.replicas.length).find(isFree);
+    const box = labelPositions(way, context.measureText(text).width, way.from >= recording.replicas.length).find(isFree);
     if (box === undefined) continue;
     taken.push({ ...box, text, way });
     const ink = highlight === undefined ? palette.ink2 : palette.ink;
@@ -52,7 +52,7 @@ export function paintLabels(
  * Returns candidate label positions on both sides of an arrow, near its start. Client requests prefer the left side,
  * which leaves the right side for the response.
  */
-function placesBeside({ fromX, fromY, toX, toY }: Way, width: number, isOfClient: boolean): readonly Box[] {
+function labelPositions({ fromX, fromY, toX, toY }: ArrowPath, width: number, isOfClient: boolean): readonly Box[] {
   const length = Math.abs(toY - fromY) || 1;
   return [12, 12 + HEIGHT].flatMap((distance) => {
     const part = Math.min(distance / length, 0.6);

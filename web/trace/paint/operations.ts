@@ -66,7 +66,7 @@ export interface OperationsPicture {
 }
 
 /** The offset from a row's line to its label's centre. Labels are below the line, because arrows come from above. */
-const WORDS_BELOW = 11;
+const LABEL_OFFSET = 11;
 
 /** The y coordinate of a row's line. */
 export function rowY({ top, unit }: { readonly top: number; readonly unit: number }, row: number): number {
@@ -80,7 +80,7 @@ export function operationsThatFit(
 ): readonly TracedOperation[] {
   const above = (bottom: number): readonly TracedOperation[] =>
     operations.filter(
-      ({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) + (WORDS_BELOW + 6) * unit <= bottom,
+      ({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) + (LABEL_OFFSET + 6) * unit <= bottom,
     );
   return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
 }
@@ -133,20 +133,20 @@ export function paintOperations(
 }
 
 /** Paints the operations' labels. Call this last, so that the labels cover arrows that lead to lower rows. */
-export function paintOperationWords(
+export function paintOperationLabels(
   context: CanvasRenderingContext2D,
   palette: Palette,
   visible: readonly TracedOperation[],
   { scale, unit, top, rows, broken }: OperationsPicture,
 ): void {
   for (const { invoked, returned } of visible) {
-    const y = rowY({ top, unit }, rows.get(invoked.operation) ?? 0) + WORDS_BELOW * unit;
+    const y = rowY({ top, unit }, rows.get(invoked.operation) ?? 0) + LABEL_OFFSET * unit;
     const isBroken = broken.has(invoked.operation);
-    paintWords(context, palette, { invoked, returned, x: xAt(scale, invoked.at), y, isBroken, scale, unit });
+    paintLabel(context, palette, { invoked, returned, x: xAt(scale, invoked.at), y, isBroken, scale, unit });
   }
 }
 
-function paintWords(
+function paintLabel(
   context: CanvasRenderingContext2D,
   palette: Palette,
   {
@@ -223,7 +223,7 @@ function labelParts(
  * The summary of many operations: a bar for the highest latency in each interval, and the number of unknown outcomes
  * below it.
  */
-export function paintAnswerTimes(
+export function paintLatencySummary(
   context: CanvasRenderingContext2D,
   palette: Palette,
   index: OperationIndex,

@@ -9,16 +9,16 @@ import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import type { MessageIndex } from "../search/message-index.ts";
 import type { OperationIndex } from "../search/operation-index.ts";
-import { type ArrowsPicture, type Highlight, paintArrows, wayOf } from "./arrows.ts";
+import { type ArrowsPicture, type Highlight, paintArrows, arrowPathOf } from "./arrows.ts";
 import { Detail } from "./detail.ts";
 import { paintLabels } from "./labels.ts";
 import {
   OperationRows,
   operationsThatFit,
-  paintAnswerTimes,
+  paintLatencySummary,
   paintMore,
   paintOperations,
-  paintOperationWords,
+  paintOperationLabels,
   ROW_HEIGHT,
   roomFor,
   rowY,
@@ -187,7 +187,7 @@ function paintPanel(
     broken: picture.brokenOperations,
   };
   if (areRows) paintOperations(context, palette, shown, clients);
-  else paintAnswerTimes(context, palette, operationIndex, area);
+  else paintLatencySummary(context, palette, operationIndex, area);
   paintViolations(context, palette, { recording, scale, to: lanesEnd, from: heights.axis });
   if (cursorMs !== undefined && cursorMs >= scale.from && cursorMs <= scale.to) {
     const from = panel?.heading === undefined ? heights.axis / 2 - 10 * unit : heights.axis;
@@ -197,7 +197,7 @@ function paintPanel(
   }
   paintArrows(context, palette, arrows);
   paintLabels(context, palette, arrows, words);
-  paintOperationWords(context, palette, shown, clients);
+  paintOperationLabels(context, palette, shown, clients);
   return { scale, rows, operations: shown, operationRows, arrows };
 }
 
@@ -238,7 +238,7 @@ function paintViolations(
 }
 
 /** Finds the message or operation at a point, if any. */
-export function thingAt(
+export function hitTest(
   { scale, rows, operations, operationRows, arrows }: PaintedPanel,
   { x, y }: { readonly x: number; readonly y: number },
 ): { readonly row: number } | { readonly operation: TracedOperation } | undefined {
@@ -255,7 +255,7 @@ export function thingAt(
   }
   let [nearest, least] = [-1, 7];
   for (const row of new Set([...arrows.highlights.keys(), ...rows])) {
-    const way = wayOf(arrows, row);
+    const way = arrowPathOf(arrows, row);
     if (way === undefined) continue;
     const [dx, dy] = [way.toX - way.fromX, way.toY - way.fromY];
     const part = ((x - way.fromX) * dx + (y - way.fromY) * dy) / (dx * dx + dy * dy || 1);

@@ -95,7 +95,7 @@ function ReplicaLog({
   return (
     <section class="log" aria-label={label} data-status={view.status}>
       <b>{replica}</b>
-      <Slivers recording={recording} view={view} before={first} />
+      <CollapsedEntries recording={recording} view={view} before={first} />
       {indexes.map((index) => {
         if (index > end) return <span key={index} />;
         const entry = entryAt(recording, view, index);
@@ -117,7 +117,7 @@ function ReplicaLog({
 }
 
 /** The entries before the first column, as thin stripes. */
-function Slivers({
+function CollapsedEntries({
   recording,
   view,
   before,

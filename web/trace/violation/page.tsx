@@ -6,7 +6,7 @@ import type { PicturedOperation, ViolationPicture } from "../../../src/lab/check
 import { Causes } from "../../shared/causes.tsx";
 import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";
-import { hasOtherUse, usePageKeys } from "../keys.ts";
+import { isBrowserShortcutOrTyping, usePageKeys } from "../keys.ts";
 import { countOf } from "../panels/headline-bar.tsx";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
@@ -48,7 +48,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
-      if (hasOtherUse(event) || (by === undefined && event.key.toLowerCase() !== "v")) return;
+      if (isBrowserShortcutOrTyping(event) || (by === undefined && event.key.toLowerCase() !== "v")) return;
       event.preventDefault();
       setChosen((before = misfit) => {
         const place = before === undefined ? -1 : operations.indexOf(before);

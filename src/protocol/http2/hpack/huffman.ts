@@ -13,7 +13,7 @@ const CODE_BITS: readonly number[] = [
   27, 27, 27, 26, 30,
 ];
 
-const END_OF_TEXT = 256;
+const END_OF_STRING = 256;
 /** The last byte is padded with a prefix of the EOS code: at most seven 1 bits. */
 const PADDING_BITS_MAX = 7;
 
@@ -41,7 +41,7 @@ export function decodeHuffman(bytes: Uint8Array, { from, to }: { from: number; t
         node = next;
         continue;
       }
-      if (~next === END_OF_TEXT) return undefined;
+      if (~next === END_OF_STRING) return undefined;
       text += String.fromCharCode(~next);
       node = 0;
       pending = 0;
