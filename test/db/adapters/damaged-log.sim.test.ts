@@ -1,5 +1,5 @@
-// Files of a log on a real disk, damaged in every way that a seed finds: either a clear error and nothing is changed,
-// or everything that was acknowledged is there.
+// Corrupts the WAL files on a real disk at random. Opening the WAL must either fail with a clear error and leave the
+// files unchanged, or recover every acknowledged entry.
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -39,7 +39,7 @@ async function perform(disk: NodeDisk, work: Work | undefined): Promise<void> {
   if (work !== undefined) await disk.perform(work);
 }
 
-/** A log with several segments and two snapshots. `closed`: the mark says that everything was synced. */
+/** Writes a WAL with several segments and two snapshots. If `closed` is true, the synced mark covers every record. */
 async function writeLog(directory: string, { closed }: { readonly closed: boolean }): Promise<void> {
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
@@ -103,7 +103,7 @@ function damageOne(directory: string, random: Prng): string {
   return `${name}: ${kind}`;
 }
 
-/** Everything up to `lastIndex` is there, as it was written. */
+/** Asserts that every entry up to `lastIndex` was recovered unchanged. */
 function checkNothingLost({ recovered }: OpenedWal, lastIndex: number, what: string): void {
   const { snapshot, entries } = recovered;
   const from = snapshot?.lastIncludedIndex ?? 0;
@@ -140,8 +140,8 @@ async function tryDamaged(
     assert.deepEqual(contentOf(directory), before, `${what}: a refused log is not touched`);
     return "refused";
   }
-  // Of a log that was not closed, the very last record cannot be distinguished from a write that a crash tore; nor can
-  // anything be told of records whose every byte is gone from the end of the last file.
+  // After an unclean shutdown, a corrupt last record is indistinguishable from a torn write. The complete loss of
+  // records at the end of the last file is also undetectable.
   const lastCertain = closed ? ENTRIES : /zeroed|cut off|gone/.test(what) ? 0 : ENTRIES - 1;
   checkNothingLost(opened, lastCertain, what);
   await disk.perform(opened.repairs);

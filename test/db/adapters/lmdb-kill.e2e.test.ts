@@ -1,4 +1,4 @@
-// kill -9 of a process that writes to an lmdb engine: what was flushed is there, every commit is whole or not there.
+// Kills a process while it writes to an lmdb engine. Flushed commits must survive, and every commit must be atomic.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import path from "node:path";

@@ -1,5 +1,5 @@
-// A process that commits to an engine in a directory as fast as it can, and says which commits are durable. To be
-// killed.
+// The child process of lmdb-kill.e2e.test.ts. It commits to an engine as fast as possible until it is killed, and
+// prints the number of the latest durable commit.
 import { DiskEngine } from "../../../src/db/adapters/index.ts";
 import { LMDB } from "../../../src/db/adapters/lmdb/lmdb-format.ts";
 import type { Write } from "../../../src/db/mvcc/index.ts";
@@ -12,7 +12,7 @@ const engine = new DiskEngine(directory, {
   },
 });
 
-/** The number of the last commit that is there. */
+/** The number of the last commit that survived the previous run. */
 const last = Number(Buffer.from(engine.get("meta", Buffer.from("last")) ?? "0").toString());
 
 function writesOf(commit: number): Write[] {

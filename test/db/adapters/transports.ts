@@ -63,7 +63,7 @@ export async function connected(one: Member, peer: string): Promise<void> {
   await eventually(`a connection to ${peer}`, () => isCalled() && one.transport.activeSince(peer) !== undefined);
 }
 
-/** Waits until both lanes from a to b carry messages, and forgets those messages. */
+/** Waits until both lanes (connections) from a to b deliver messages, and then discards the probe messages. */
 export async function bothLanes(a: Member, b: Member): Promise<void> {
   for (const message of [VOTE, heartbeat("a", "b", 0)]) {
     const sent = (): number => a.transport.statistics().get("b")?.sentMessages ?? 0;
@@ -76,12 +76,12 @@ export async function bothLanes(a: Member, b: Member): Promise<void> {
   b.received.length = 0;
 }
 
-/** Passes the bytes of one direction of a connection on, or doesn't. */
+/** Forwards or drops the bytes that arrive from one end of a proxied connection. */
 type Relay = (bytes: Buffer, ends: { readonly from: net.Socket; readonly to: net.Socket }) => void;
 
 /**
- * A proxy in front of a member; returns its URL. `relays` is called for each connection, and gives what handles both
- * directions.
+ * Starts a proxy in front of a member and returns its URL. `relays` is called for each connection, and returns the
+ * handler for both directions.
  */
 export async function proxyTo(t: TestContext, { url }: Member, relays: (caller: net.Socket) => Relay): Promise<string> {
   const proxy = net.createServer((socket) => {

@@ -1,4 +1,4 @@
-// Random headers and records, with the numbers where encodings change their length.
+// Generators for random headers and key-value pairs. They favour the boundary values at which a varint gets longer.
 
 import fc from "fast-check";
 import { encodeIds } from "../../../src/db/api/services/headers.ts";

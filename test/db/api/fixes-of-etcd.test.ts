@@ -1,6 +1,6 @@
-// Bugs that etcd 3.5.22 to 3.5.33 fixed in its API: /version claims these versions, and scanners believe it. Tests of
-// the other fixes are where their code is: members and leases in test/db/replica, certificates in src/server/tls,
-// permissions in auth.test.ts.
+// Regression tests for API bugs that were fixed in etcd 3.5.22 to 3.5.33. Keelson must not have these bugs, because
+// vulnerability scanners trust the version that /version reports. The other fixes are tested with their components:
+// membership and leases in test/db/replica, certificates in src/server/tls, and permissions in auth.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Auth, Cluster, KV, Maintenance, Watch } from "../../../src/protocol/etcd/proto/index.ts";

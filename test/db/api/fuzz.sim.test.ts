@@ -1,6 +1,5 @@
-// Nothing that arrives on the client port may crash the member: random bytes, damaged frames, messages of the right
-// type with any content. After each, the server answers as before.
-//   KEELSON_SEED=17   draws others
+// Fuzzes the client port with random bytes, corrupt frames and well-formed messages with random content. The member
+// must not crash, and must keep serving requests. Set KEELSON_SEED to generate different inputs.
 import assert from "node:assert/strict";
 import net from "node:net";
 import { test } from "node:test";
@@ -37,7 +36,7 @@ const replay = `KEELSON_SEED=${seed} node --test test/db/api/fuzz.sim.test.ts`;
 const KEYS = ["", "\0", "a", "b", "c", "d", "\xff"];
 const NUMBERS = [0n, 1n, 2n, 3n, 5n, -1n, -5n, 2n ** 62n, -(2n ** 63n), 2n ** 63n - 1n, 9_000_000_001n];
 
-/** A message with any content: numbers that no enum has, every member of every oneof, lists, nesting. */
+/** Generates a random message, which may have invalid enum values, any oneof case, lists and nested messages. */
 function anyMessage(schema: DescMessage, prng: Prng, depth = 0): MessageShape<DescMessage> {
   const message = create(schema);
   for (const field of schema.fields) {
@@ -78,7 +77,7 @@ const METHODS: readonly DescMethod[] = [KV, Watch, Lease, Cluster, Maintenance, 
   ({ methods }) => methods,
 );
 
-/** Calls with one message; resolves with the status, or 0 when it was answered and then cancelled. */
+/** Sends one message and resolves with the gRPC status code. Streams are cancelled after their first response. */
 function callOnce(client: grpc.Client, method: DescMethod, message: Uint8Array): Promise<number> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const identity = (value: Buffer): Buffer => value;
@@ -98,7 +97,7 @@ function callOnce(client: grpc.Client, method: DescMethod, message: Uint8Array):
 
 const CHEAP_HASHES = { limits: { bcryptCost: 4 } };
 
-/** A random message may have raised an alarm, after which the member refuses puts. */
+/** A random message may have raised an alarm, after which the member rejects puts. */
 async function disarmAlarms({ member }: ServedMember): Promise<void> {
   for (const alarm of member.alarms.list()) await member.alarms.deactivate(alarm, "cluster");
 }
@@ -158,7 +157,7 @@ test(`JSON with any content, whole and damaged (${replay})`, async () => {
         method: "POST",
         body,
         signal: AbortSignal.timeout(/^(Lock|Campaign|Watch|Observe)$/.test(method.name) ? 200 : 20_000),
-      }).catch(() => undefined); // a lock that waits, a watcher that has nothing to watch
+      }).catch(() => undefined); // blocked locks and idle watches time out
       await response?.body?.cancel();
       return response?.status ?? 0;
     });

@@ -1,4 +1,4 @@
-// A client over the real wire: @grpc/grpc-js, with messages from the same descriptions as the server's.
+// A test client based on @grpc/grpc-js. It encodes messages with the same protobuf descriptors as the server.
 import {
   create,
   type DescMessage,
@@ -16,18 +16,18 @@ export interface Failure {
   readonly details: string;
 }
 
-/** The kinds of methods, by name, of a service. */
+/** The method descriptors of a service, by name. */
 type Methods<Service extends DescService> = Service["method"];
 type Input<Service extends DescService, Name extends keyof Methods<Service>> = Methods<Service>[Name]["input"];
 type Output<Service extends DescService, Name extends keyof Methods<Service>> = Methods<Service>[Name]["output"];
 
-/** Both directions of a stream. */
+/** A bidirectional gRPC stream. */
 export interface TestStream<Request, Response> {
   send(request: Request): void;
-  /** Ends the requests. */
+  /** Half-closes the stream. */
   end(): void;
   cancel(): void;
-  /** The next response; rejects when the stream ends before it, with its status if that is not OK. */
+  /** Resolves with the next response. Rejects with the gRPC status if the stream ends first. */
   next(): Promise<Response>;
   /** Reads to the end; resolves with the status. */
   ended(): Promise<Failure>;

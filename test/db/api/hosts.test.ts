@@ -1,4 +1,4 @@
-// Members in one process, each a GrpcServer on its own host, reached through streams in memory.
+// Runs several members in one process. Each has its own GrpcServer and ApiHost, and is reached over in-memory streams.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";

@@ -1,4 +1,4 @@
-// JSON and the HTTP endpoints over HTTP/2: the same answers as over HTTP/1.1, on the same port.
+// Tests the JSON gateway and the HTTP endpoints over HTTP/2. They must behave as over HTTP/1.1, on the same port.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -58,7 +58,7 @@ async function askOverHttp1({ address }: ServedMember, { path, ...init }: Asked)
   return { status, type: headers.get("content-type"), kept: headers.get("x-kept"), body: await response.text() };
 }
 
-/** An endpoint that returns what it was asked. */
+/** An HTTP handler that echoes the request. */
 async function repeat(request: HttpRequest, response: HttpResponse): Promise<void> {
   const { method, url, headers } = request;
   const told = {

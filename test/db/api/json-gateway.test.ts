@@ -1,4 +1,4 @@
-// The same API as JSON over HTTP/1.1, on the same port.
+// Tests the JSON gateway, which serves the gRPC API as JSON over HTTP/1.1 on the client port.
 import assert from "node:assert/strict";
 import http from "node:http";
 import net from "node:net";
@@ -22,7 +22,7 @@ async function post(address: string, path: string, body: unknown, init: RequestI
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-/** The lines of a streamed answer, each parsed. */
+/** Parses each line of a streaming response as JSON. */
 async function* lines(response: Response): AsyncGenerator<Record<string, unknown>, void, undefined> {
   let rest = "";
   for await (const piece of response.body ?? []) {

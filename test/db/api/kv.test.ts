@@ -135,7 +135,7 @@ test("RangeStream waits for the next store while a snapshot is installed", async
   const first = client.stream(KV, "rangeStream");
   first.send({ key: bytes("a"), serializable: true });
   first.end();
-  await client.call(Maintenance, "status", {}); // the stream's request has arrived before it
+  await client.call(Maintenance, "status", {}); // ensures that the stream's request has arrived
   watchable.replaceStore(next);
   assert.equal((await first.next()).rangeResponse?.count, 1n);
 });

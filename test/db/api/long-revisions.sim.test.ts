@@ -1,5 +1,5 @@
-// Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its
-// events.
+// Tests watchers of a revision with thousands of events. Each watcher must receive the whole revision, but the member
+// must spread the work over several event loop iterations.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -20,7 +20,7 @@ function fill(watchable: WatchableStore): void {
     watchable.apply({ type: "put", request: { key: bytes(key), value: bytes(`value of ${key}`) } });
 }
 
-/** The long revision, between two short ones. */
+/** Writes a large revision between two single-event revisions. */
 function change(watchable: WatchableStore): void {
   watchable.apply({ type: "put", request: { key: bytes("k0000"), value: bytes("value of k0000") } });
   watchable.apply({ type: "delete-range", request: range });

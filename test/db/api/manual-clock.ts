@@ -1,4 +1,4 @@
-// A clock whose time passes only in `pass`, and whose event loop iterations can be paused.
+// A fake clock that advances only when `pass` is called, and whose `nextTurn` callbacks can be paused.
 import assert from "node:assert/strict";
 import type { Clock, Timer } from "../../../src/base/index.ts";
 
@@ -26,7 +26,7 @@ export class ManualClock implements Clock {
     for (const timer of this.timers) if (timer.atMs <= this.nowMs && this.timers.delete(timer)) timer.act();
   }
 
-  /** Returns the function that resumes. */
+  /** Defers `nextTurn` callbacks until the returned function is called. */
   pause(): () => void {
     const deferred: (() => void)[] = [];
     this.deferred = deferred;

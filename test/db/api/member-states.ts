@@ -1,5 +1,5 @@
-// Members in the states that the API treats specially. Each is part of a real cluster in memory, and disposing it ends
-// that cluster.
+// Starts members in the states that the API treats specially. Each member belongs to an in-memory cluster, which is
+// stopped when the member is disposed.
 import {
   type HostedMember,
   MemoryCluster,
@@ -19,13 +19,13 @@ export async function serveLeader(options: MemoryHostOptions = {}): Promise<Clus
   return served(cluster, cluster.at(0));
 }
 
-/** `hosted.isolate()` takes its leader away. */
+/** Starts a follower. Call `hosted.isolate()` to disconnect it from the leader. */
 export async function serveFollower(options: MemoryHostOptions = {}): Promise<ClusteredMember> {
   const cluster = await MemoryCluster.start({ ...options, size: 3 });
   return served(cluster, cluster.at(1));
 }
 
-/** It has had no leader since its start. `hosted.rejoin()` gives it one. */
+/** Starts a member that has seen no leader since its restart. Call `hosted.rejoin()` to reconnect it. */
 export async function serveRestarted(options: MemoryHostOptions = {}): Promise<ClusteredMember> {
   const cluster = await MemoryCluster.start({ ...options, size: 3 });
   const hosted = cluster.at(1);
@@ -36,8 +36,8 @@ export async function serveRestarted(options: MemoryHostOptions = {}): Promise<C
 }
 
 /**
- * It has never caught up, and knows neither a leader nor that it is a learner. It refuses calls after three short
- * election timeouts.
+ * Starts a joining member that has never caught up, so it knows neither the leader nor that it is a learner. It rejects
+ * calls after three short election timeouts.
  */
 export async function serveJoining(options: MemoryHostOptions = {}): Promise<ClusteredMember> {
   const cluster = await MemoryCluster.start({ config: { electionTimeoutMs: 100 }, ...options, size: 1 });

@@ -1,5 +1,4 @@
-// No call is answered by users and permissions that the member has since replaced, or by data that it knows to be
-// wrong.
+// A member must not authorize a call with outdated users and permissions, or serve data that it knows to be corrupt.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -37,7 +36,7 @@ interface Calling {
   readonly drain?: () => Promise<void>;
 }
 
-/** Calls handlers without a transport, so that a test decides when a stream may go on. */
+/** Returns a function that calls handlers directly, so that a test can control a stream's backpressure. */
 function callerOf(member: Member): (name: string, calling?: Calling) => Promise<unknown> {
   const methods = [...createApi(member, { ...apiOptions(), host: createApiHost(systemClock) }).methods.values()];
   return async (name, { request = {}, headers = {}, drain = async () => {} } = {}) => {

@@ -1,4 +1,4 @@
-// The committed code is what the .proto files give, and the numbers on the wire are the contract's.
+// Checks that the committed protobuf code matches the code generated from the .proto files.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

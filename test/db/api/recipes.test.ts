@@ -26,7 +26,7 @@ test("a lock goes from holder to holder in the order in which they came", async 
         await client.call(Lock, "unlock", { key });
       }),
     );
-    // Each has its place before the next one comes.
+    // Wait until this request is queued before sending the next request.
     for (;;) {
       const { count } = await client.call(KV, "range", { key: bytes("lock/"), rangeEnd: bytes("lock0") });
       if (count === 1n || order.length > 0) break;

@@ -28,7 +28,7 @@ test("during an election, new watches and keep-alive streams wait, and unary cal
     const watch = openWatch(client);
     const keepAlive = client.stream(Lease, "leaseKeepAlive", WITH_LEADER);
     keepAlive.send({ ID });
-    // The streams have arrived when this call, on the same connection, is answered.
+    // This call uses the same connection, so its response proves that both streams have reached the server.
     assert.deepEqual(await failureOf(client.call(KV, "range", { key }, WITH_LEADER)), NO_LEADER);
     await served.hosted.rejoin();
     assert.equal((await watch.next()).created, true);
@@ -59,7 +59,7 @@ test("a member that is catching up doesn't answer 'no leader' during an election
   await using served = await serveJoining({ limits: LONG_WAIT });
   using client = new TestClient(served.address);
   await assert.rejects(openWatch(client).next(), { code: 14, details: "etcdserver: rpc not supported for learner" });
-  // The only text after which version 3.6, which Kubernetes uses, also retries a write.
+  // Version 3.6 of the Go client, which Kubernetes uses, retries a write only after this exact message.
   const retried = { code: 14, details: "there is no connection available" };
   await assert.rejects(openWatch(client, FROM_GO_CLIENT).next(), retried);
   assert.deepEqual(await failureOf(client.call(KV, "put", { key }, FROM_GO_CLIENT)), retried);

@@ -1,4 +1,4 @@
-// The table of permissions is closed: what it doesn't name is denied.
+// Authorization denies by default: a method that is missing from the permission table cannot be called.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A member in memory with authentication on, and a client of it.
+// Starts an in-memory member with authentication enabled, and connects a client to it.
 import type { ApiOptions } from "../../../src/db/api/index.ts";
 import { Auth, KV } from "../../../src/protocol/etcd/proto/index.ts";
 import type { MemoryHostOptions } from "../../support/memory-host.ts";

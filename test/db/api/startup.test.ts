@@ -30,7 +30,7 @@ test("calls wait for the end of an ordinary start; one that the client gave up i
   const watch = client.stream(Watch, "watch");
   watch.send({ requestUnion: { case: "createRequest", value: { key } } });
   await assert.rejects(client.call(KV, "put", { key: bytes("given up") }, { deadlineMs: 50 }));
-  await client.call(Health, "check", {}); // all of that has arrived
+  await client.call(Health, "check", {}); // ensures that the earlier calls have arrived
   await using started = await memberInMemory();
   server.serve(started.member);
   await put;

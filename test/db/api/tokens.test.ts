@@ -1,4 +1,4 @@
-// The end of tokens: by a new key, and by expiry.
+// Tests how key rotation and expiry invalidate auth tokens.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -30,7 +30,7 @@ const KINDS: Readonly<Record<string, () => Partial<ApiOptions>>> = {
 
 const read = ({ client }: Users, caller: Users["ann"]) => client.call(KV, "range", { key: KEY }, caller);
 
-/** Stops the wall clock; the result advances it. */
+/** Freezes the wall clock, and returns a function that advances it. */
 function clockOf({ mock }: TestContext): (ms: number) => void {
   mock.timers.enable({ apis: ["Date"], now: Date.now() });
   return (ms) => mock.timers.tick(ms);

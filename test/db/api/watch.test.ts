@@ -34,7 +34,7 @@ test("created, events, cancelled; ids from 0 or as the client chooses", async ()
   await client.call(KV, "put", { key: bytes("b"), value: bytes("1") });
   const told = await stream.next();
   assert.deepEqual([told.watchId, told.header?.revision, keysOf(told)], [9_007_199_254_740_993n, 2n, ["0b"]]);
-  stream.send(cancel(5n)); // no answer
+  stream.send(cancel(5n)); // an unknown ID gets no response
   stream.send(cancel(0n));
   const ended = await stream.next();
   assert.deepEqual([ended.watchId, ended.canceled, ended.created], [0n, true, false]);
@@ -114,7 +114,7 @@ test("an idle watcher that asked for progress is notified periodically", async (
   await stream.next();
   await client.call(KV, "put", { key: bytes("other") });
   let told = await stream.next();
-  while (told.header?.revision === 1n) told = await stream.next(); // of before the put
+  while (told.header?.revision === 1n) told = await stream.next(); // skip notifications from before the put
   assert.deepEqual([told.watchId, told.events.length, told.header?.revision], [0n, 0, 2n]);
   assert.equal((await stream.next()).watchId, 0n);
 });

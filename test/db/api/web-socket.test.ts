@@ -1,5 +1,5 @@
-// The gateway's streams over a WebSocket, with the client that is part of Node, which is not the implementation of our
-// server.
+// Tests the JSON gateway's streams over WebSocket. The client is Node's built-in WebSocket, which shares no code with
+// our server.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";

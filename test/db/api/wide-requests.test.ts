@@ -1,4 +1,5 @@
-// A request with very many fields is decoded only for a caller that may make the call, on every transport.
+// A "wide" request has more than 1,000 fields, which makes it expensive to decode. On every transport, the server must
+// check the caller before it decodes such a request.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -62,7 +63,7 @@ const WIDE_TEXTS = [
   ["watch", `{"create_request":{"filters":${list("0")}}}`, TOO_WIDE],
 ] as const;
 
-/** Each sends a body to a path of the gateway, and resolves with the first answer. */
+/** Each function sends a body to a gateway URL, and resolves with the first response. */
 const JSON_TRANSPORTS = {
   "HTTP/1.1": async (url: URL, body: string) => (await fetch(url, { method: "POST", body })).text(),
   async "HTTP/2"(url: URL, body: string) {
@@ -83,7 +84,7 @@ for (const [transport, send] of Object.entries(JSON_TRANSPORTS)) {
   test(`JSON over ${transport}: a wide request without a user is refused before it is decoded`, async (t) => {
     const { address, decoded } = await serve(t);
     for (const [path, body, { details }] of WIDE_TEXTS) {
-      if (transport === "WebSocket" && path !== "watch") continue; // only streams are answered there
+      if (transport === "WebSocket" && path !== "watch") continue; // WebSocket supports only streaming calls
       assert.ok((await send(new URL(`http://${address}/v3/${path}`), body)).includes(details), path);
     }
     assert.deepEqual(decoded(), []);

@@ -1,4 +1,4 @@
-// Promises of docs/guarantees.md about members that stop, differ or lose their peers, and about their wall clocks.
+// Checks the guarantees in docs/guarantees.md for member shutdown, corruption, partitions and wall clock jumps.
 import assert from "node:assert/strict";
 import type { Client } from "../../../src/client/index.ts";
 import type { SeedRun } from "../../../src/lab/engine/index.ts";
@@ -53,7 +53,7 @@ scenario("a partitioned follower refuses writes and linearizable reads within tw
   const stranded = clientAt(run, target);
   const noLeader = { name: "RpcError", message: "etcdserver: no leader" };
   await stranded.put("k", "old");
-  // Each round draws another timeout.
+  // Each round uses a new random election timeout.
   for (let round = 0; round < 3; round++) {
     const heal = run.network.cut((...ends) => ends.includes(target) && ends.every((end) => run.members.includes(end)));
     await run.sleep(2 * ELECTION_TIMEOUT_MS);

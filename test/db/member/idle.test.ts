@@ -1,4 +1,4 @@
-// The timers of a member without requests.
+// Tests that an idle member stops its timers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../support/eventually.ts";
@@ -20,7 +20,7 @@ test("the timer for the timeouts of requests stops when none is pending, and sta
     };
   });
   const write = () => member.execute({ type: "lease-revoke", id: 1n });
-  // The timer of the member's own first requests may still run.
+  // The timer may still be running for the member's own startup requests.
   await eventually("a request starts a timer", () => timers.started > 0 || write().then(() => false));
   await eventually("it stops", () => timers.cancelled === timers.started);
   const { started } = timers;

@@ -1,4 +1,5 @@
-// Keys with a TTL, on shipped members in virtual time: their cost in entries and leases, and when they expire.
+// Tests keys with a TTL on real members in virtual time: when they expire, and how many log entries and leases they
+// use.
 
 import assert from "node:assert/strict";
 import type { Client } from "../../../src/client/index.ts";

@@ -1,10 +1,11 @@
-// A client's locks, leases and jobs on shipped members, in situations that need the exact timing of virtual time.
+// Tests the client's locks, leases and jobs against real members, in scenarios that need the exact timing of virtual
+// time.
 import assert from "node:assert/strict";
 import type { Client } from "../../../src/client/index.ts";
 import type { SeedRun } from "../../../src/lab/engine/index.ts";
 import { scenario } from "./scenario.ts";
 
-/** Begins to wait for the lock, and resolves when the waiter is in the queue. */
+/** Requests the lock, and resolves when the waiter is in the queue. */
 async function enqueue(run: SeedRun): Promise<{ state: string; readonly giveUp: () => void }> {
   const abort = new AbortController();
   const waiter = { state: "waits", giveUp: () => abort.abort(new Error("gave up")) };
@@ -47,7 +48,10 @@ scenario("a holder notices a deletion of its key from before its watch began", a
   assert.equal(lock.lost.aborted, true);
 });
 
-/** The first write of `client` has no effect until the result is called, and counts as unanswered. */
+/**
+ * Simulates a network delay of the client's first write: the client sees an unknown outcome and retries. The returned
+ * function delivers the delayed request.
+ */
 function delayFirstWrite(client: Client, run: SeedRun, isRepeated: boolean): () => Promise<unknown> {
   const { connection } = client;
   const request = connection.request.bind(connection);
@@ -88,7 +92,7 @@ scenario("a copy that arrives after its bar has gone blocks the lock for one TTL
   };
   const arrive = await lockInDoubt();
   await run.sleep(61_000);
-  await lockInDoubt(); // a new bar removes the old one
+  await lockInDoubt(); // barring another lease ID removes the expired bar on the first ID
   await arrive();
   const arrivedMs = run.nowMs;
   await client.lock("job", () => undefined);

@@ -1,4 +1,4 @@
-// A cluster's only voter reads without a round of Raft, but only where that round couldn't change the answer.
+// The only voter of a cluster skips ReadIndex for linearizable reads, but only when that cannot change the result.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The assembled member, on the host in memory: its start, its duties, its stop, and what it leaves behind.
+// Tests a complete member on an in-memory host: startup, background tasks, shutdown and cleanup.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -130,7 +130,7 @@ test("a learner believes a peer's report of its removal only when its leader's c
     return learner.isRunning;
   };
   assert.equal(await runsAfterReport(), true);
-  t.mock.method(wholeReplica(learner.member), "peerDied", () => undefined); // a leader that refuses a member isn't dead
+  t.mock.method(wholeReplica(learner.member), "peerDied", () => undefined); // simulates a live leader that disconnects
   cluster.at(0).crash();
   assert.equal(await runsAfterReport(), false);
 });

@@ -43,7 +43,7 @@ async function serveReadOnly(t: TestContext, ids: readonly bigint[]): Promise<st
   return `127.0.0.1:${(await api.listen({ host: "127.0.0.1", port: 0 })).port}`;
 }
 
-/** Passes the member only the appends that `change` returns. */
+/** Intercepts the member's incoming AppendEntries. `change` returns the message to deliver, or undefined to drop it. */
 function filterAppends(t: TestContext, { listener }: HostedMember, change: (append: Append) => Append | undefined) {
   const { received } = listener;
   return t.mock.method(listener, "received", (message: PeerMessage) => {

@@ -1,4 +1,5 @@
-// A member that has restarted on a full disk. test/server/storage/full-disk.e2e.test.ts has a lone one, on real files.
+// Tests a member that restarts on a full disk. test/server/storage/full-disk.e2e.test.ts tests a single-member cluster
+// on real files.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startReadOnlyMember } from "../../../src/db/member/index.ts";

@@ -1,4 +1,4 @@
-// Members that keep their store writable: compaction under pressure, and the end of the NOSPACE alarm.
+// Tests how members keep their store writable: by compacting when space is low, and by clearing the NOSPACE alarm.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberConfig, ReplicatedMember } from "../../../src/db/member/index.ts";
@@ -29,7 +29,9 @@ async function compact(member: ReplicatedMember): Promise<void> {
   await member.compacted();
 }
 
-/** Gives the duties their turns: each reacts within one, and then needs at most a read and a write. */
+/**
+ * Lets background tasks finish. Each reacts within one event loop iteration, and then needs at most a read and a write.
+ */
 async function settle(member: ReplicatedMember): Promise<void> {
   for (let round = 0; round < 5; round++) await member.execute({ type: "lease-revoke", id: 1n });
 }

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runSeed } from "../../../src/lab/engine/index.ts";
 
-/** Stops three members, and starts the last `count` that stopped. Returns the time until one leads, and the log. */
+/**
+ * Stops three members and restarts the last `count`. Returns the time until a leader is elected, and the log output.
+ */
 async function restart(initialClusterState: "auto" | "new", count: number) {
   const result = { ms: 0, log: "" };
   const { failure } = await runSeed(

@@ -1,4 +1,4 @@
-// Random requests over a handful of keys, so that they meet each other: generators for fast-check.
+// fast-check generators for store requests. They use only a few keys, so that requests often interact.
 import fc from "fast-check";
 import {
   type Command,
@@ -23,7 +23,7 @@ const rarely = fc.integer({ min: 0, max: 7 }).map((number) => number === 7);
 const revision = fc.integer({ min: -1, max: 40 });
 const value = fc.constantFrom("", "1", "2", "10", "\0\xff").map(bytes);
 const bound = fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: revision });
-/** A record whose keys may all be missing, but for those named. */
+/** Common `fc.record` options for requests. Fields that are not in `requiredKeys` may be omitted. */
 const optional = { noNullPrototype: true } as const;
 
 export const rangeRequest: fc.Arbitrary<RangeRequest> = fc.record(
@@ -105,7 +105,7 @@ const crowdedDeletion = fc
   .constantFrom("\0", "\0", "", "c")
   .map((end): RequestOp => ({ type: "delete-range", request: { key: CROWDED, rangeEnd: bytes(end) } }));
 
-/** The write itself, or a transaction with such writes in its branches. */
+/** Generates either a single write or a nested transaction with such writes in its branches. */
 function nested(write: fc.Arbitrary<RequestOp>, depth: number): fc.Arbitrary<RequestOp> {
   if (depth === 0) return write;
   const branch = fc.option(nested(write, depth - 1)).map((op) => (op === null ? [] : [op]));
@@ -113,17 +113,17 @@ function nested(write: fc.Arbitrary<RequestOp>, depth: number): fc.Arbitrary<Req
   return fc.oneof(write, fc.record({ type: fc.constant("txn" as const), request }));
 }
 
-/** A transaction whose puts and deletions meet at one key. Independent draws of their keys almost never do. */
+/** A transaction whose puts and deletions all affect one key, which is rare if keys are chosen independently. */
 export const overlappingTxn: fc.Arbitrary<TxnRequest> = fc
   .array(fc.oneof(nested(crowdedPut, 2), nested(crowdedDeletion, 1)), { minLength: 2, maxLength: 3 })
   .map((success) => ({ compare: [], success, failure: [] }));
 
-/** A transaction that passes the checks of the edge. */
+/** A transaction that passes request validation. */
 export const txnRequest = fc.oneof(txn, overlappingTxn).filter((request) => checkTxn(request) === undefined);
 
 const leaseId = fc.constantFrom(1n, 2n, 3n, 0x7fffffffffffffffn);
 
-/** Its puts may name the same lease. */
+/** A transaction whose puts grant leases, possibly with the same lease ID. */
 const grantingTxn: fc.Arbitrary<Command> = fc
   .array(fc.tuple(leaseId, fc.constantFrom({ grantSeconds: 2 }, { ttlSeconds: 1, replacesLease: true })), {
     minLength: 1,

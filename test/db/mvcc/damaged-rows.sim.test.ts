@@ -1,5 +1,5 @@
-// Rows that changed behind the store's back: lmdb has no checksums, so the store keeps one of all rows, and refuses
-// others at the next start.
+// Tests the detection of corrupt rows. lmdb has no checksums, so the store keeps a checksum of all rows and verifies it
+// at startup.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -42,7 +42,7 @@ test("a store reopens with its rows; with any bit changed or a row missing, it i
   for (const [at, [table, [key, value]]] of rows.entries()) {
     const where = `row ${at} of ${table}; ${REPLAY}`;
     const name = table === "meta" ? Buffer.from(key).toString() : "";
-    // The row of the checksum: without it there is nothing to compare with.
+    // The loss of the checksum row itself cannot be detected.
     if (name !== "checksum") assert.throws(() => storeOf(rows.toSpliced(at, 1)), where);
     for (let bit = 0; bit < 8 * value.length; bit++) {
       const damaged = new Uint8Array(value);

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { Engine, Write } from "../../../src/db/mvcc/index.ts";
 
-/** An engine under test, and what a test may do to it. */
+/** An engine under test, with controls for flushing and crashing it. */
 interface EngineUnderTest {
   readonly engine: Engine;
   /** Waits until all commits are durable. */
   flush(): void | Promise<void>;
-  /** The engine as it is found after a crash of the machine; undefined if that cannot be had with this engine. */
+  /** Simulates a power failure and returns the recovered engine. Undefined if the engine cannot simulate crashes. */
   crash: (() => Engine | Promise<Engine>) | undefined;
 }
 

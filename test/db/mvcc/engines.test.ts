@@ -1,4 +1,4 @@
-// The engines through the conformance suite, and what only the one in memory can show: which commits a crash takes.
+// Runs the conformance suite on MemoryEngine, and uses its simulated crashes to test which commits survive.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";

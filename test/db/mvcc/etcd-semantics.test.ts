@@ -1,4 +1,4 @@
-// The store's behaviour where etcd's is peculiar, one sentence each.
+// Checks that the store follows etcd's semantics in edge cases.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -101,7 +101,7 @@ test("revoking a lease deletes its keys in one revision, sorted", () => {
   for (const key of ["c", "a", "b"]) {
     store.apply({ type: "put", request: { key: bytes(key), value: bytes(""), lease: 7n } });
   }
-  put(store, "b"); // without the lease: detached
+  put(store, "b"); // a put without a lease detaches the key
   const { events } = store.apply({ type: "lease-revoke", id: 7n });
   assert.deepEqual(
     events.map(({ type, kv }) => [type, Buffer.from(kv.key).toString(), kv.modRevision]),

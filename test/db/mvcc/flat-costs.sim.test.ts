@@ -1,4 +1,5 @@
-// The cost of a request follows its answer. These tests count visited keys and read records, never time.
+// The cost of a request must be proportional to the size of its response. These tests count visited keys and record
+// reads instead of measuring time.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { decodeText, encodeText } from "../../../src/base/index.ts";

@@ -6,7 +6,7 @@ import { heapBytes } from "../../support/heap.ts";
 
 const KEYS = 20_000;
 
-/** Forgets the rows, which a storage engine keeps in its file. */
+/** Returns an engine that discards its rows, because a real engine keeps them on disk rather than on the heap. */
 function emptyEngine(): Engine {
   const engine = new MemoryEngine();
   return Object.assign(engine, { commit: () => undefined });

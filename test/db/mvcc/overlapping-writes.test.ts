@@ -1,4 +1,5 @@
-// Transactions that put and delete the same key: what validation accepts is executed, and nothing else harms the store.
+// Tests transactions that put and delete the same key. A valid transaction must always execute, and an invalid
+// transaction must not corrupt the store.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

@@ -1,4 +1,4 @@
-// Stores whose keys don't fit into the memory that they may use, and stores that have freed their keys for another one.
+// Tests stores whose key index exceeds the memory limit, and stores that have freed their index for a replacement.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
 // Reading a range in chunks: changes to the store in between don't affect the result.
-//   KEELSON_SEED=17   draws other stores
+//   KEELSON_SEED=17   generates other stores
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

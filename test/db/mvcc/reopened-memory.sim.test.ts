@@ -1,5 +1,5 @@
-// The heap of a store that was read from its engine. The test has a process of its own: the stores of another test may
-// be collected while it measures.
+// Measures the heap usage of a reopened store. This test has its own file, and so its own process, because garbage
+// collection of another test's stores would distort the measurement.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { bytesOf } from "../../../src/db/mvcc/bytes.ts";
@@ -25,7 +25,7 @@ test("a store takes about as much heap after a restart as before", () => {
   const engine = new MemoryEngine();
   const stored = filled(engine);
   const start = heapBytes();
-  // It forgets its rows, which a storage engine keeps in its file.
+  // This engine discards its rows, because a real engine keeps them on disk rather than on the heap.
   const written = filled(Object.assign(new MemoryEngine(), { commit: () => undefined }));
   const between = heapBytes();
   const opened = new Store(engine);

@@ -1,6 +1,5 @@
-// Commands that run in steps: between two of them no part of the change is visible, and no step takes
-// long.
-//   KEELSON_SEED=17   draws other sequences
+// Tests commands that are applied incrementally. A partial change must not be visible between steps, and each step must
+// be short. Set KEELSON_SEED to generate other sequences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -11,7 +10,7 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20261218);
 const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/steps.sim.test.ts`;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
-/** All that a client can read, without touching the store. */
+/** Returns all the state that a client can read. Does not modify the store. */
 function readable(store: Store) {
   const { revision, compactRevision } = store;
   const leases = new Map(Array.from(store.leaseIds(), (id) => [id, store.leaseKeys(id)]));

@@ -1,6 +1,5 @@
-// Thousands of random sequences against the naive model: every answer and every event the same, also after compaction,
-// reopening and loading a snapshot.
-//   KEELSON_SEED=17   draws other sequences
+// Compares the store with a simple reference model on thousands of random command sequences. All responses and events
+// must match, including after a compaction, a reopen or a snapshot load. Set KEELSON_SEED to generate other sequences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -44,7 +43,7 @@ test(`every answer is that of the model (${replay})`, () => {
   assert.ok(counts.steps > 50_000 && counts.events > 10_000 && counts.refused > 1_000, JSON.stringify(counts));
 });
 
-/** A store and the model that go through the same. */
+/** Applies the same steps to a store and to the model, and compares the results. */
 class Run {
   readonly model = new ModelStore();
   refused = 0;
@@ -79,7 +78,7 @@ class Run {
     assert.equal(this.#store.liveKeys, this.model.seenAt(this.model.revision).length);
   }
 
-  /** Goes on with a store that was read back from the engine, or from a snapshot. */
+  /** Replaces the store with one that is reloaded from the engine or from a snapshot. */
   #renew(how: "reopen" | "snapshot"): void {
     const before = this.#store;
     before.commit(this.#applied);
@@ -94,14 +93,14 @@ class Run {
     this.#store = new Store(this.#engine);
     assert.equal(this.#store.appliedIndex, this.#applied);
     assert.equal(this.#store.sizeBytes, sizeOf(this.#engine));
-    // Hashing finishes a compaction, and so it must not come before.
+    // Compare the hashes last, because hashing completes any pending compaction.
     assert.deepEqual(observed(this.#store), observed(before));
   }
 }
 
 function observed(store: Store): object {
   const { revision, compactRevision, liveKeys } = store;
-  // In the order of granting, which a store does not know of those that it was opened with.
+  // Sort the leases, because a reopened store does not preserve the order in which they were granted.
   const leases = [...store.leases()].sort((a, b) => (a.id < b.id ? -1 : 1));
   return { hash: store.hash(), kv: finish(store.hashKv(0)), leases, revision, compactRevision, liveKeys };
 }
@@ -112,7 +111,7 @@ function sizeOf(engine: MemoryEngine): number {
     .reduce((sum, [key, value]) => sum + key.length + value.length, 0);
 }
 
-/** Byte strings of any class as Buffers, so that they compare by content. */
+/** Converts every byte array to a Buffer, so that deepEqual compares only the contents. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value);
   if (Array.isArray(value)) return value.map(plain);

@@ -1,5 +1,5 @@
-// Permissions and the store each walk a transaction and parse its ranges. They must agree: the store touches only what
-// `accessesOf` names.
+// The permission check and the store parse a transaction's ranges independently. This test checks that the store
+// touches only the keys that `accessesOf` reports.
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -38,8 +38,7 @@ test("a transaction changes only keys that were checked for writing, and reveals
   const property = fc.property(fc.array(put, { maxLength: 30, size: "max" }), txnRequest, (puts, request) => {
     const command = { type: "txn", request } as const;
     const accesses = [...accessesOf(command)];
-    // The twin has the same revisions. It lacks the keys without any access, and has other values in those that may
-    // only be written.
+    // The twin store has the same revisions, but omits inaccessible keys and has different values for write-only keys.
     const disguised = ({ key, value }: Put): Put =>
       covers(accesses, "read", key)
         ? { key, value }

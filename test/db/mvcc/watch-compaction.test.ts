@@ -1,4 +1,4 @@
-// A compaction right after a revision that is too large to announce at once.
+// Tests a compaction that directly follows a revision with too many events to deliver to watchers synchronously.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -23,7 +23,7 @@ const put = (key: string, lease = 0n): Command => ({
   request: { key: Buffer.from(key), value: Buffer.from("v"), lease },
 });
 
-/** A store with `keys` logs under one lease, and a stream that is full after one response. */
+/** Creates a store with `keys` keys under logs/ on one lease, and a watch stream that is full after one response. */
 function watched(keys: number) {
   const watchable = new WatchableStore(new Store(new MemoryEngine()), {
     streamBytesMax: 1,
@@ -46,7 +46,7 @@ function sync(watchable: WatchableStore): void {
   while (!watchable.syncWatchers(500));
 }
 
-/** Reads a stream to its end: the number of events of each response, or its type. */
+/** Drains a stream, and returns the event count of each events response and the type of each other response. */
 function drain(watchable: WatchableStore, stream: WatchStream): (number | string)[] {
   const responses = [];
   for (sync(watchable); stream.hasResponses; sync(watchable)) responses.push(...stream.take());
@@ -66,7 +66,7 @@ for (const large of [DELETION, { type: "lease-revoke", id: 1n }] as const) {
   });
 }
 
-/** The large revision has filled the stream, and a compaction waits for its client. */
+/** Sets up a stream that is full after a large revision, and a compaction that waits for the client to read it. */
 function stalled() {
   const { watchable, stream } = watched(3);
   watchable.apply(DELETION);

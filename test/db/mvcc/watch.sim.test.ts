@@ -1,6 +1,5 @@
-// Watchers under random histories: complete, in order, one revision together, however slowly they are served; or told
-// that it is gone.
-//   KEELSON_SEED=17   draws other sequences
+// Tests watchers on random histories. However slowly a watcher reads, it must receive every event in order, with each
+// revision in one response, unless it is cancelled by a compaction. Set KEELSON_SEED to generate other sequences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -121,7 +120,7 @@ test("a watcher whose stream is full for a part of a long revision still gets al
   const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: Buffer.from("v") } }) as const;
   watchable.apply(put("a"));
   watchable.apply({ type: "txn", request: { compare: [], success: ["b", "c", "d", "e"].map(put), failure: [] } });
-  // The first one leads the reading of the history, and has room all the time.
+  // This watcher's stream never fills, so it keeps the history scan moving.
   watchable.openStream().watch({ key: Buffer.from("z"), startRevision: 2 });
   const stream = watchable.openStream();
   stream.watch({ key: Buffer.from("a"), rangeEnd: Buffer.from("f"), startRevision: 2 });

@@ -1,4 +1,4 @@
-// A member that lags applies its backlog in many turns, so that it answers heartbeats in between.
+// A lagging member applies its backlog over many event loop iterations, so that it can respond to heartbeats.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { followerOf, leaderOf, put, requireSameStores, started } from "./scenario.ts";

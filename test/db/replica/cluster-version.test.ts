@@ -8,7 +8,7 @@ import { requireSameStores, resultOf } from "./scenario.ts";
 const RAISE = { type: "cluster-version", version: NEWEST_VERSION } as const;
 const put = { type: "put", request: { key: Buffer.from("k"), value: Buffer.from("v") } } as const;
 
-/** Three members; the programs of the last two support version 1 only. */
+/** Starts three members, of which the last two support only cluster version 1. */
 function oldCluster(): { readonly cluster: Cluster; readonly old: readonly Host[] } {
   const cluster = new Cluster({ seed: 1, voters: 3 });
   const old = [cluster.host(2n), cluster.host(3n)];

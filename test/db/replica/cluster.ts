@@ -1,4 +1,4 @@
-// A small cluster in the simulated world, for scenarios: what a test says happens, and nothing else.
+// A small simulated cluster for scripted tests. Faults and requests occur only when a test asks for them.
 import assert from "node:assert/strict";
 import { Store } from "../../../src/db/mvcc/index.ts";
 import {
@@ -33,9 +33,9 @@ interface ClusterOptions {
   readonly voters: number;
   readonly limits?: Partial<ReplicaLimits>;
   readonly ownLimits?: Readonly<Record<string, Partial<ReplicaLimits>>>;
-  /** Incidents that befall the members: see the simulator's decisions. */
+  /** The faults to inject, as simulator decisions. */
   readonly schedule?: readonly Decision[];
-  /** false: the rules of Raft are not checked, which know nothing of clusters that begin with a backup. */
+  /** Set to false to disable the Raft invariant checks, which do not support clusters restored from a backup. */
   readonly isWatched?: boolean;
 }
 
@@ -67,7 +67,7 @@ export class Host {
     return this.#process.waiting;
   }
 
-  /** By the member's own clock. */
+  /** The current time on the member's own clock. */
   get now(): number {
     return this.member.clock;
   }
@@ -83,17 +83,17 @@ export class Host {
     this.member.start();
   }
 
-  /** The power goes, and with it what no sync has confirmed; with `damage`, some of that, as it seeds. */
+  /** Simulates a power failure, which loses unsynced writes. If given, `damage` seeds a random partial loss instead. */
   crash(damage?: number): void {
     this.member.crash("any time", { downMs: NEVER, damage });
   }
 
-  /** The process ends without warning, and the machine goes on. */
+  /** Kills the process. The machine keeps running, so unsynced writes survive. */
   kill(): void {
     this.member.crash("any time", { downMs: NEVER, damage: undefined, processOnly: true });
   }
 
-  /** The process stands still. */
+  /** Suspends the process for `ms` milliseconds. */
   pause(ms: number): void {
     this.member.pause(ms);
   }
@@ -102,7 +102,7 @@ export class Host {
     this.member.turn(({ replica }) => event(replica, this.now));
   }
 
-  /** Runs this version of the program from its next start on. */
+  /** Sets the cluster version that the member supports after its next start. */
   set version(version: number) {
     this.member.version = version;
   }
@@ -114,7 +114,7 @@ export class Host {
     });
   }
 
-  /** An operator restores a backup into empty directories; `hasLog`: false as version 0.1.0 did it. */
+  /** Restores a backup into empty directories. If `hasLog` is false, no WAL is created, as in release 0.1.0. */
   restore(
     fill: (store: Store) => void,
     { hasLog, addUsers = () => undefined }: { readonly hasLog: boolean; readonly addUsers?: (store: Store) => void },
@@ -177,18 +177,18 @@ export class Cluster {
     return this.#world.queue.now;
   }
 
-  /** How often a member has taken over the leader's store. */
+  /** The number of snapshots that members have installed from a leader. */
   get storesTakenOver(): number {
     return this.#world.coverage.counts()["store taken over from the leader"] ?? 0;
   }
 
-  /** How often a member has died of the schedule. */
+  /** The number of crashes that the schedule has injected. */
   get crashes(): number {
     const counts = Object.entries(this.#world.coverage.counts());
     return counts.reduce((sum, [situation, times]) => sum + (situation.startsWith("crashes ") ? times : 0), 0);
   }
 
-  /** Those that the cluster begins with start. */
+  /** Starts the initial members. */
   start(): void {
     for (const { member } of this.hosts) member.start();
   }
@@ -264,7 +264,7 @@ export class Cluster {
     return outcome;
   }
 
-  /** Waits until every host that is up has applied the same. */
+  /** Waits until every running member has applied the log up to the leader's commit index. */
   converge(): void {
     const isEqual = () => {
       const reached = this.leader?.replica.commitIndex;

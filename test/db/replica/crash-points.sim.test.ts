@@ -1,5 +1,5 @@
-// The power goes between any two effects of a scripted run, at each of them once: nothing acknowledged is lost, and
-// everybody agrees.
+// Repeats a scripted run with a power failure at each possible crash point. No acknowledged write may be lost, and all
+// members must converge.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Decision } from "../../../src/lab/simulator/index.ts";
@@ -12,7 +12,7 @@ const VICTIM = 2n;
 const DOWN_MS = 1500;
 const BOUNDARIES = ["before sending", "before persisting", "after persisting", "in the background"] as const;
 
-/** The same run each time, but for the crash; a client that got no answer within 4 s goes on with the next put. */
+/** A run that is identical each time except for the crash. The client abandons a put after 4 s without a response. */
 class ScriptedRun {
   readonly cluster: Cluster;
   readonly acknowledged = new Map<string, string>();
@@ -70,7 +70,7 @@ class ScriptedRun {
     else cluster.until(() => isOver, { what: `the end of put ${number}` });
   }
 
-  /** Each key holds what was acknowledged last, or something later whose outcome was unknown. */
+  /** Checks that each key has its last acknowledged value, or the value of a later put with an unknown outcome. */
   #judge(): void {
     const { cluster } = this;
     const hashes = new Set(cluster.up.map(({ replica }) => replica.watchable.store.hash()));
@@ -90,8 +90,8 @@ class ScriptedRun {
 }
 
 /**
- * Runs the script again and again, with one crash in each: the first time that the victim passes a place, the second
- * time, and so on.
+ * Runs the script once for each time that the victim reaches each crash point, and crashes the victim there. Returns
+ * the number of crashes.
  */
 function crashEverywhere(voters: number, damages: readonly (number | undefined)[]): number {
   const whole = new ScriptedRun({ voters, schedule: [] });

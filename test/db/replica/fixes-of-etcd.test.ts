@@ -1,6 +1,6 @@
-// Faults that etcd 3.5.23 to 3.5.33 mended below its API; see test/db/api/fixes-of-etcd.test.ts. That a voter is added
-// while another one is down (3.5.30) is in membership.test.ts, and reads of a leader that was paused (3.5.28) in
-// replica.test.ts.
+// Regression tests for bugs below the API layer that were fixed in etcd 3.5.23 to 3.5.33; see also
+// test/db/api/fixes-of-etcd.test.ts. membership.test.ts covers adding a voter while another voter is down (3.5.30), and
+// replica.test.ts covers reads on a paused leader (3.5.28).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { followerOf, leaderOf, put, resultOf, started } from "./scenario.ts";

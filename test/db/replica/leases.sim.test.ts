@@ -1,4 +1,4 @@
-// Clients' leases in a small cluster: when they end, and what a change of the leader does to their time.
+// Tests lease expiry in a small cluster, and the effect of leader changes on a lease's remaining TTL.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Host } from "./cluster.ts";

@@ -1,4 +1,5 @@
-// Commands that take many turns of a member: the cluster keeps working meanwhile, and no reader sees a part of one.
+// Tests commands that take many event loop iterations to apply. The cluster must keep working in the meantime, and
+// readers must not see a partially applied command.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberCommand, ProposalOutcome } from "../../../src/db/replica/index.ts";
@@ -7,10 +8,10 @@ import { bytes, leaderOf, put, requireSameStores, resultOf, started, valueAt } f
 
 const COUNT = 300;
 const range = { key: bytes("k"), rangeEnd: bytes("l") };
-/** Ten changes of keys in a turn. */
+/** Allows ten key changes per event loop iteration. */
 const limits = { stepUnits: 400, commitRows: 20 };
 
-/** A transaction that takes so many steps if each has one unit, and changes nothing. */
+/** Returns a read-only transaction that takes `steps` steps when `stepUnits` is 1. */
 function longRead(steps: number): MemberCommand {
   const condition = { key: bytes("none"), target: "version", result: "equal", operand: 0 } as const;
   return {

@@ -1,4 +1,4 @@
-// Members that come and go, one scenario after the other.
+// Tests adding, promoting and removing members in a simulated cluster.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RaftNode } from "../../../src/raft/index.ts";

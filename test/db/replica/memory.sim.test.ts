@@ -1,4 +1,4 @@
-// Members near their memory limit: each can catch up with, and apply, whatever the cluster has accepted.
+// Members near their memory limit must still be able to catch up and to apply every committed command.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberCommand } from "../../../src/db/replica/index.ts";
@@ -7,11 +7,11 @@ import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started } from "./scenario.ts";
 
 const KEYS = 1200;
-/** The keys must weigh several times as much as the code that V8 compiles during a test. */
+/** The keys must take several times as much heap as the code that V8 compiles during a test. */
 const KEY_BYTES = 4000;
-/** KEYS fill 96 % of what a store may use. */
+/** Chosen so that KEYS keys take 96% of the store's memory budget. */
 const memoryBytesMax = Math.ceil((KEYS * (KEY_BYTES + 158)) / 0.6 / 0.96);
-/** A follower that was away receives the leader's store. */
+/** Keeps the log so short that a follower that was down needs a snapshot. */
 const SHORT_LOG = { memoryBytesMax, snapshotCount: 5, keepEntries: 2 };
 const PUTS_AT_ONCE = 100;
 
@@ -34,7 +34,7 @@ function apply(cluster: Cluster, command: MemberCommand): void {
   assert.ok(!("refused" in resultOf(cluster.propose(leaderOf(cluster), command))));
 }
 
-/** Stops a follower of a full cluster, which then replaces all its keys by others. */
+/** Fills the store, stops a follower, and then replaces every key with a different key. Returns the follower. */
 function missEverything(cluster: Cluster): Host {
   fill(cluster, { prefix: "a" });
   cluster.run(3000);
@@ -51,7 +51,7 @@ function missEverything(cluster: Cluster): Host {
   return follower;
 }
 
-/** Calls `look` after each step of the member's background work, or after each of its turns. */
+/** Calls `look` after each background step (`maintain`) or each event loop iteration (`takeEffects`) of the member. */
 function lookAtSteps({ replica }: Host, look: () => void, steps: "maintain" | "takeEffects"): void {
   const step = replica[steps].bind(replica);
   Object.assign(replica, {
@@ -110,7 +110,7 @@ for (const outage of ["kill", "crash"] as const) {
     const cluster = started({ limits: SHORT_LOG });
     const follower = missEverything(cluster);
     const states = new Set<string>();
-    // Each start lasts longer than the one before, until one of them has installed the snapshot.
+    // Each run lasts longer than the previous run, until the snapshot is installed.
     for (let turns = 1; !states.has("new"); turns += 7) {
       follower.start();
       const { watchable, appliedIndex } = follower.replica;

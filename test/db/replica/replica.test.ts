@@ -1,4 +1,4 @@
-// The replica in a small cluster, one scenario after the other.
+// Scenario tests for Replica in a small simulated cluster.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -174,7 +174,7 @@ test("a former leader applies the entries that have replaced its own", () => {
 });
 
 test("a follower applies a committed entry only when its own log has it on disk", () => {
-  const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false }); // the test speaks for the leader
+  const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false }); // the test fakes a leader message
   cluster.start();
   cluster.awaitLeader();
   cluster.run(1000);
@@ -185,7 +185,7 @@ test("a follower applies a committed entry only when its own log has it on disk"
   const log = { prevLogIndex: lastIndex, prevLogTerm: term, entries: [{ index, term, type: "no-op" } as const] };
   const round = { sentAt: 0, round: 0, replyWanted: true };
   follower.replica.receive({ type: "AppendEntries", ...envelope, ...log, leaderCommit: index, ...round }, follower.now);
-  follower.replica.takeEffects(follower.now); // the write never ends
+  follower.replica.takeEffects(follower.now); // the disk write never completes
   follower.replica.takeEffects(follower.now);
   assert.deepEqual([follower.replica.commitIndex, follower.replica.appliedIndex], [index, lastIndex]);
 });

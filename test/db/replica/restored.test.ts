@@ -1,4 +1,4 @@
-// Members that were restored from a backup, and one that was forgotten.
+// Tests clusters that are restored from a backup, including a cluster in which one member was not restored.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AuthState } from "../../../src/db/auth/index.ts";
@@ -46,6 +46,6 @@ test("an older version can't join members that were restored with authentication
   };
   const host = cluster.host(1n);
   host.restore(() => undefined, { hasLog: true, addUsers });
-  host.start(); // alone: it can't learn what the others support
+  host.start(); // without peers, it cannot negotiate a version
   assert.equal(host.replica.clusterVersion, 3);
 });

@@ -1,4 +1,5 @@
-// Requests that outlast a process, a term or a log: none is answered or applied in the place of another, or twice.
+// Tests messages that arrive after a restart, a term change or a log compaction. A stale message must not be mistaken
+// for a current one, and no request may be applied twice.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -26,7 +27,7 @@ function deliver(host: Host, message: PeerMessage): void {
   host.turn((replica, now) => assert.equal(replica.receive(message, now), undefined));
 }
 
-/** Lets the member lead that is neither the leader nor `other`. */
+/** Transfers leadership to the member that is neither the leader nor `other`. */
 function changeLeader(cluster: Cluster, other: Host): Host {
   const leader = leaderOf(cluster);
   const next = cluster.up.find((host) => host !== leader && host !== other) ?? assert.fail("no third member");

@@ -1,4 +1,4 @@
-// Appends to the log on a nearly full disk wait for the spare segment, and for a store that has fallen behind.
+// On a nearly full disk, WAL appends wait for the spare (preallocated) segment, and for a lagging store to catch up.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -9,7 +9,7 @@ const MIB = 1024 * 1024;
 const SEGMENT_BYTES = 16_384;
 const PUTS = 200;
 
-/** How often an append has created a segment while the spare was being prepared. */
+/** Counts the appends that created their own segment while the spare segment was being preallocated. */
 function segmentsBesideTheSpare(freeBytes: number): number {
   const cluster = started();
   const leader = leaderOf(cluster);
@@ -38,7 +38,7 @@ function segmentsBesideTheSpare(freeBytes: number): number {
 }
 
 function createsSegment(work: Work | undefined): boolean {
-  // Other operations come from a generator, which only the shell may consume.
+  // Other operations come from a generator, which only the replica's I/O driver may consume.
   return Array.isArray(work?.operations) && work.operations.some(({ length }) => length === SEGMENT_BYTES);
 }
 

@@ -1,4 +1,4 @@
-// Permissions in a cluster whose members don't all know the same yet.
+// Tests permission checks while some members have not yet applied the latest auth changes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AuthChange, Principal } from "../../../src/db/auth/index.ts";
@@ -23,7 +23,7 @@ function change(cluster: Cluster, host: Host, changed: AuthChange): void {
   assert.deepEqual(resultOf(cluster.propose(host, { type: "auth", change: changed, by: "cluster" })), { type: "auth" });
 }
 
-/** What takes the right to write from ann, and why her writes are refused then. */
+/** Changes that remove ann's write access, each with the expected reason for rejecting her writes. */
 const LOSSES: readonly (readonly [loss: AuthChange, refused: string])[] = [
   [{ type: "user-revoke", user: "ann", role: "writer" }, "permission-denied"],
   [{ type: "role-delete", role: "writer" }, "permission-denied"],
@@ -58,7 +58,7 @@ for (const [loss, refused] of LOSSES) {
   });
 }
 
-/** What only root may do. */
+/** Commands that require the root role. */
 const ROOT_WORK: readonly MemberCommand[] = [
   { type: "alarm", action: "activate", alarm: { memberId: 1n, type: "nospace" } },
   { type: "member-add", id: 9n, peerUrls: ["http://peer-9"], isLearner: true },

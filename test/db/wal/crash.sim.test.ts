@@ -1,5 +1,5 @@
-// Power is lost at every effect on the disk of a seeded life, in every way in which un-synced writes can get lost:
-// whatever was acknowledged is found again, and nothing that was never written.
+// Simulates a power failure before every disk operation of a random WAL workload, with every pattern of lost unsynced
+// writes. Recovery must return everything that was acknowledged, and nothing that was never written.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -33,7 +33,7 @@ test("a crash at every effect boundary loses nothing that was acknowledged", () 
   assert(counts.torn > 100 && counts.snapshots > 1000 && counts.again > 1000, JSON.stringify(counts));
 });
 
-/** Crashes a copy of the disk, recovers it, loses power again amid the repairs, and goes on with what it found. */
+/** Crashes a copy of the disk and checks recovery, including after a second crash at each step of the repair. */
 function crashAndJudge(
   life: Life,
   { kind, prng, next }: { kind: CrashClass; prng: Prng; next: DiskOperation | undefined },
@@ -50,7 +50,7 @@ function crashAndJudge(
       disk.run(operation);
     });
     judge(recovered, expectation);
-    // What was recovered is durable, and the log goes on.
+    // The repair must be durable, so a second recovery finds no torn write.
     const { recovered: second, wal } = openOn(disk.crashed("nothing", prng), (operation) => disk.run(operation));
     judge(second, expectation);
     assert.equal(second.tornBytes, 0);

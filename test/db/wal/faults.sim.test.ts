@@ -1,5 +1,5 @@
-// One fault at a time, in every file and on every kind of operation: the log is right, or it stops with a typed error;
-// never silent.
+// Injects one fault at a time into every WAL file and every kind of disk operation. The WAL must either return the
+// correct data or fail with a typed error.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -11,7 +11,7 @@ import { IDENTITY, OPTIONS, openOn, perform } from "./workload.ts";
 const SEED = process.env["KEELSON_SEED"] ?? "faults-1";
 const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- wal/faults`;
 
-/** A life that has ended cleanly, with segments and snapshots. */
+/** Runs a workload that writes segments and snapshots, and closes the WAL cleanly. */
 function lived(steps: number): Life {
   const life = new Life(new CrashDisk(), { prng: new Prng(`${SEED}/life`), atBoundary: () => undefined });
   life.open();
@@ -21,7 +21,8 @@ function lived(steps: number): Life {
 }
 
 /**
- * Opens a damaged disk: true when it was refused with one clear line, false when all is right. Anything else throws.
+ * Opens a corrupted WAL. Returns true if it is rejected with a one-line error, and false if it recovers correctly.
+ * Throws in any other case.
  */
 function isRefused(disk: CrashDisk, life: Life): boolean {
   try {

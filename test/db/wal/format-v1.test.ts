@@ -1,4 +1,4 @@
-// A data directory that format version 1 wrote stays readable forever.
+// WAL directories in format version 1 must remain readable by all future releases.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";

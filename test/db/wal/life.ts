@@ -1,4 +1,4 @@
-// Lives through a seeded life of a log on a disk, and judges what a log finds again.
+// Runs a random workload against a WAL on a simulated disk, and checks the state that recovery returns.
 import assert from "node:assert/strict";
 import type { Prng } from "../../../src/base/index.ts";
 import type { DiskOperation, Recovered, Wal, Work } from "../../../src/db/wal/index.ts";
@@ -16,24 +16,24 @@ import {
 } from "./workload.ts";
 
 /**
- * What a log must hold. The models keep every entry since the last snapshot from a leader; local snapshots stand
- * beside.
+ * The states that recovery may return. The models keep every entry since the last snapshot from a leader; local
+ * snapshots are tracked separately.
  */
 export interface Expectation {
-  /** Acknowledged: this at least must be found. */
+  /** The acknowledged state, which must survive a crash. */
   readonly acknowledged: LogModel;
-  /** With what was being written: this may be found, but nothing between or beyond. */
+  /** The state after the write in progress. Recovery may return this state instead, but never a partial write. */
   readonly written: LogModel;
   /** Local snapshots by index. */
   readonly snapshots: ReadonlyMap<number, Snapshot>;
-  /** The last one that the log knows for certain. */
+  /** The index of the latest snapshot that the WAL has durably recorded. */
   readonly snapshotIndex: number;
 }
 
 export class Life {
   readonly disk: CrashDisk;
   readonly #prng: Prng;
-  /** Called before each operation, and after the last of each work. */
+  /** Called before each disk operation, and after the last operation of each `Work`. */
   readonly #atBoundary: (life: Life, next: DiskOperation | undefined) => void;
   #wal: Wal | undefined;
   #acknowledged = EMPTY_MODEL;
@@ -79,13 +79,13 @@ export class Life {
     if (step.type === "batch") {
       this.#written = modelAfter(this.#written, step.batch);
       const work = this.wal.append([step.batch]);
-      // A commit index alone is not written.
+      // A batch that changes only the commit index needs no write.
       if (work === undefined) this.#acknowledged = this.#written;
       else this.#append(work, step.batch.snapshot);
     }
   }
 
-  /** As a shell ends: everything is written, and the mark says so. */
+  /** Shuts down cleanly: flushes all writes and advances the synced mark. */
   close(): void {
     this.#append(this.wal.append([], { flush: true }), undefined);
     for (
@@ -130,7 +130,7 @@ export class Life {
   }
 }
 
-/** Throws unless what was recovered holds everything acknowledged, and nothing but what was written. */
+/** Asserts that the recovered state contains every acknowledged write, and nothing that was never written. */
 export function judge(recovered: Recovered, { acknowledged, written, snapshots, snapshotIndex }: Expectation): void {
   const { snapshot, hardState, entries } = recovered;
   const index = snapshot?.lastIncludedIndex ?? 0;
@@ -158,7 +158,7 @@ export function judge(recovered: Recovered, { acknowledged, written, snapshots, 
   assert(commitIndex <= Math.max(written.hardState?.commitIndex ?? 0, index), "no commit index is invented");
 }
 
-/** The model as it is when a snapshot of this index stands for its beginning. */
+/** Returns the model with the entries up to `index` replaced by the local snapshot at that index. */
 function cutAt(model: LogModel, index: number, snapshots: ReadonlyMap<number, Snapshot>): LogModel {
   const from = model.snapshot?.lastIncludedIndex ?? 0;
   if (index === from) return model;

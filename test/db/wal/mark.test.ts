@@ -1,5 +1,5 @@
-// The synced mark: records below it are never cut off as a torn write, however much of the log's end is damaged. Those
-// above it may be.
+// Tests the synced mark, which records how much of the WAL is known to be durable. Recovery may truncate corrupt
+// records after the mark as a torn write, but must never truncate records before the mark.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -15,8 +15,8 @@ const MARKED = 4;
 const WRITTEN = 7;
 
 /**
- * A log that was busy all the time: its mark was raised after MARKED of the WRITTEN entries, and where each of their
- * records ends.
+ * Writes WRITTEN entries, and advances the synced mark only after the first MARKED entries. Returns the disk and the
+ * end offset of each record.
  */
 function busyLog(): { readonly disk: CrashDisk; readonly ends: readonly number[] } {
   const disk = new CrashDisk();

@@ -1,5 +1,5 @@
-// The two lanes of the log's work, appends and background work, share the segments: none may take what the other
-// relies on.
+// WAL appends and background work (preallocating and deleting segments) run concurrently. Neither may reuse or delete a
+// segment that the other still needs.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -44,7 +44,7 @@ test("a segment is deleted only once the next one's name is durable: no power lo
   const run = (operation: DiskOperation): void => disk.run(operation);
   const { wal } = openOn(disk, run);
   perform(wal.append([{ snapshot: undefined, entries: [], hardState: VOTE }]), run);
-  // The first segment holds no entry yet, and the first entry has no room in it.
+  // The first entry is too large for the first segment, which therefore stays empty.
   const append = wal.append([entryAt(1, 9000)]);
   assert(append !== undefined);
   for (const operation of append.operations) {

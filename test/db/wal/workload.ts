@@ -1,5 +1,5 @@
-// A seeded life of a log: batches as a Raft node gives them, local snapshots, snapshots from a leader, and a model of
-// what must be found.
+// Generates random WAL workloads (Raft batches, local snapshots and snapshots from a leader), and models the state that
+// recovery must return.
 import type { Prng } from "../../../src/base/index.ts";
 import {
   type Batch,
@@ -15,7 +15,7 @@ export const IDENTITY = { clusterId: 0xc1a5_7e12_0000_0001n, memberId: 0xfeed_00
 export const OPTIONS: WalOptions = { identity: IDENTITY, nonce: 7, segmentBytes: 8192 };
 const MEMBERSHIP = membershipOf(["a", "b", "c"]);
 
-/** What a member holds: as InitialState. */
+/** A member's persistent Raft state, in the shape of InitialState. */
 export interface LogModel {
   readonly hardState: HardState | undefined;
   readonly snapshot: Snapshot | undefined;
@@ -37,13 +37,13 @@ export function lastIndexOf({ entries, snapshot }: LogModel): number {
   return entries[entries.length - 1]?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }
 
-/** One step of a life. */
+/** One step of a workload. */
 export type Step =
   | { readonly type: "batch"; readonly batch: Batch }
   | { readonly type: "snapshot" }
   | { readonly type: "background"; readonly isMarkDue: boolean };
 
-/** Draws the next step that a Raft node in this state could ask for. */
+/** Generates a random step that is valid for a Raft node in this state. */
 export function drawStep(model: LogModel, prng: Prng): Step {
   const kind = prng.integer({ from: 0, to: 99 });
   if (kind < 25) return { type: "background", isMarkDue: prng.chance(0.5) };
@@ -58,7 +58,7 @@ function drawBatch(model: LogModel, prng: Prng): Batch {
   const newTerm = prng.chance(0.2);
   const currentTerm = past.currentTerm + (newTerm ? 1 : 0);
   const last = lastIndexOf(model);
-  // Only what is not committed may be replaced, and only in a new term.
+  // Only uncommitted entries may be overwritten, and only in a new term.
   const from = newTerm ? prng.integer({ from: past.commitIndex + 1, to: last + 1 }) : last + 1;
   const count = prng.chance(0.25) ? 0 : prng.integer({ from: 1, to: 5 });
   const entries = Array.from({ length: count }, (_, nth) => drawEntry({ index: from + nth, term: currentTerm }, prng));
@@ -85,7 +85,7 @@ function drawInstall(model: LogModel, prng: Prng): Batch {
   return { snapshot, entries: [], hardState: { ...past, commitIndex: index } };
 }
 
-/** A snapshot whose state is drawn: two at the same place differ unless the generator stands at the same point. */
+/** Returns a snapshot with random contents, so two snapshots at the same index normally differ. */
 export function snapshotAt({ index, term }: { index: number; term: number }, prng: Prng): Snapshot {
   const state = drawBytes(prng.integer({ from: 0, to: 2000 }), prng);
   return { lastIncludedIndex: index, lastIncludedTerm: term, membership: MEMBERSHIP, state };
@@ -95,17 +95,14 @@ function drawBytes(length: number, prng: Prng): Uint8Array {
   return Uint8Array.from({ length }, () => prng.uint32() & 0xff);
 }
 
-/** Does a piece of work at once. */
+/** Runs the disk operations of `work` synchronously, and marks it as done. */
 export function perform(work: Work | undefined, run: (operation: DiskOperation) => void): void {
   if (work === undefined) return;
   for (const operation of work.operations) run(operation);
   work.done();
 }
 
-/**
- * What a recovered log must say if it holds exactly this model; its snapshot may be an older one with the entries after
- * it.
- */
+/** Serializes a model or a recovered state for comparison. Omits the commit index and the snapshot's contents. */
 export function describe({ hardState, snapshot, entries }: LogModel | Recovered): string {
   const state = snapshot === undefined ? "" : `${snapshot.lastIncludedIndex}/${snapshot.lastIncludedTerm}`;
   const log = entries.map((entry) => [entry.index, entry.term, entry.type, content(entry)].join(":"));
@@ -117,7 +114,7 @@ function content(entry: Entry): string {
   return entry.type === "membership" ? JSON.stringify(entry.membership) : "";
 }
 
-/** A log that is opened and repaired on a disk. */
+/** Opens the WAL on a disk, and performs its repairs with `run`. */
 export function openOn(
   disk: { list(): readonly string[]; read(name: string): Uint8Array | undefined },
   run: (operation: DiskOperation) => void,

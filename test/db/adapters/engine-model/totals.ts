@@ -1,4 +1,4 @@
-// Counts of what the workloads have done.
+// Counters for the operations that the workloads have performed.
 import type { Write } from "../../../../src/db/mvcc/index.ts";
 
 export function emptyTotals() {
