@@ -84,7 +84,7 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
     bytes.subarray(from, random.chance(0.5) ? bytes.length : from + random.integer({ from: 1, to: 1024 })).fill(0);
     return bytes;
   },
-  "a sector of something else": (bytes, random) => {
+  "sector overwritten": (bytes, random) => {
     const sector = random.integer({ from: 0, to: Math.floor(bytes.length / 512) });
     bytes.subarray(sector * 512, (sector + 1) * 512).fill(0xa5);
     return bytes;
@@ -137,7 +137,7 @@ async function tryDamaged(
       `${what}: ${error}`,
     );
     assert.match(error.message, /^[^\n]{20,400}$/, what);
-    assert.deepEqual(contentOf(directory), before, `${what}: a refused log is not touched`);
+    assert.deepEqual(contentOf(directory), before, `${what}: a rejected log is not modified`);
     return "refused";
   }
   // After an unclean shutdown, a corrupt last record is indistinguishable from a torn write. The complete loss of
@@ -153,15 +153,15 @@ async function tryDamaged(
   );
   await disk.close();
   const again = Wal.open(new NodeDisk(directory), OPTIONS);
-  assert.equal(again.wal.lastIndex, last + 1, `${what}: the repaired log goes on`);
+  assert.equal(again.wal.lastIndex, last + 1, `${what}: the repaired log accepts appends`);
   assert.equal(again.recovered.hardState?.currentTerm, 9, what);
   rmSync(directory, { recursive: true });
   return "opened";
 }
 
 for (const closed of [true, false]) {
-  const state = closed ? "was closed" : "ended in a crash";
-  test(`damage to a log that ${state} is refused, or loses nothing (KEELSON_SEED=${seed}, KEELSON_CASES=${CASES})`, async () => {
+  const state = closed ? "a clean shutdown" : "a crash";
+  test(`WAL corruption after ${state} is detected or loses no data (KEELSON_SEED=${seed}, KEELSON_CASES=${CASES})`, async () => {
     const original = path.join(scratch, `original-${closed}`);
     await writeLog(original, { closed });
     assert.ok(readdirSync(original).length >= 5, readdirSync(original).join(" "));
@@ -172,7 +172,7 @@ for (const closed of [true, false]) {
   });
 }
 
-test("a repair that was interrupted, at any step, is done again", async () => {
+test("WAL recovery loses no entries if the previous repair was interrupted at any step", async () => {
   const original = path.join(scratch, "original-repair");
   await writeLog(original, { closed: false });
   for (let steps = 0; ; steps++) {

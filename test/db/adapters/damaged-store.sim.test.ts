@@ -48,7 +48,7 @@ function contentOf(store: Store): string {
   return `${store.revision} ${values}`;
 }
 
-test(`a damaged file yields the complete data or a CorruptionError (KEELSON_SEED=${seed})`, async () => {
+test(`a corrupt SQLite file yields the complete data or a CorruptionError (KEELSON_SEED=${seed})`, async () => {
   const directory = temporaryDirectory();
   const written = new EngineDirectory(directory, { identity, onFailure: assert.fail });
   const original = new Store(written.open(FIRST_ENGINE));

@@ -23,7 +23,7 @@ async function writeAndKill(directory: string, killAfterMs: number): Promise<num
       said += String(bytes);
       resolve();
     });
-    child.on("exit", () => reject(new Error("the writer ended by itself")));
+    child.on("exit", () => reject(new Error("the writer exited unexpectedly")));
   });
   await begun;
   await sleep(killAfterMs);
@@ -34,7 +34,7 @@ async function writeAndKill(directory: string, killAfterMs: number): Promise<num
   return Number(whole.at(-1));
 }
 
-test(`kill -9 loses no flushed commit and tears none (KEELSON_SEED=${seed}, KEELSON_KILLS=${KILLS})`, async () => {
+test(`lmdb commits are atomic and durable across kill -9 (KEELSON_SEED=${seed}, KEELSON_KILLS=${KILLS})`, async () => {
   const directory = temporaryDirectory();
   const random = new Prng(`${seed}/lmdb-kill`);
   let commits = 0;
@@ -55,7 +55,7 @@ test(`kill -9 loses no flushed commit and tears none (KEELSON_SEED=${seed}, KEEL
       assert.equal(value[0], commit % 256);
     }
     assert.equal(rows.size, last);
-    for (const [commit, count] of rows) assert.equal(count, 1 + ((commit * 7) % 50), `commit ${commit} is whole`);
+    for (const [commit, count] of rows) assert.equal(count, 1 + ((commit * 7) % 50), `commit ${commit} is complete`);
     await engine.close();
   }
 });

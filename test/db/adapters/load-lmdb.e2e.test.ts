@@ -80,7 +80,7 @@ test("a new cluster, a new embedded member and a restore work without lmdb", asy
     assert.deepEqual([await read(member, "key"), await engineOf(member)], ["1", "sqlite"]);
 });
 
-test("a missing binary is explained, and installing lmdb fixes it", async () => {
+test("a missing lmdb binary produces a clear error, and installing lmdb fixes it", async () => {
   const project = createProject();
   rmSync(path.join(project, "node_modules/@lmdb"), { recursive: true });
   await assertExplained(project, /No native build was found .*; reinstall keelson with its optional dependencies/);
@@ -88,7 +88,7 @@ test("a missing binary is explained, and installing lmdb fixes it", async () => 
   assert.equal(await runEmbedded(project), "works\n");
 });
 
-test("a C library that is too old is explained", { skip: process.platform !== "linux" && "needs Linux" }, async () => {
+test("loading lmdb with an outdated glibc produces a clear error", { skip: process.platform !== "linux" && "needs Linux" }, async () => {
   const project = createProject();
   // The binary asks for a version that doesn't exist, so the dynamic linker fails as it does on an old system.
   for (const name of globSync("node_modules/@lmdb/*/*.glibc.node", { cwd: project })) {

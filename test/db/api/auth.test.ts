@@ -26,7 +26,7 @@ import { serveFollower } from "./member-states.ts";
 import { DENIED, INVALID_TOKEN, NOT_SIGNED_IN, SECRET, serveUsers } from "./serve-users.ts";
 import { bytes, text } from "./text.ts";
 
-test("without signing in, only these calls are answered", async () => {
+test("AuthStatus and Authenticate are the only unary RPCs that need no authentication", async () => {
   await using users = await serveUsers();
   const open: string[] = [];
   for (const service of [KV, Lease, Cluster, Maintenance, Auth, Lock, Election] as readonly DescService[]) {
@@ -44,7 +44,7 @@ test("without signing in, only these calls are answered", async () => {
   assert.deepEqual(open, ["authStatus", "authenticate"]);
 });
 
-test("without a leader the cluster page learns at once whether it is signed in", async () => {
+test("the web UI's authentication check responds immediately on a member without a leader", async () => {
   await using users = await serveUsers({}, { serve: serveFollower });
   const { member, ann } = users;
   await users.hosted.isolate();
@@ -54,7 +54,7 @@ test("without a leader the cluster page learns at once whether it is signed in",
   });
 });
 
-test("what a user may not read or write is refused, however it is wrapped", async () => {
+test("requests outside a user's permissions are denied, including in nested transactions and through leases", async () => {
   await using users = await serveUsers();
   const { client, ann } = users;
   const [own, other] = [bytes("app/w1"), bytes("other")];
@@ -101,7 +101,7 @@ test("what a user may not read or write is refused, however it is wrapped", asyn
   assert.equal((await client.call(Auth, "roleGet", { role: "app" }, ann)).perm.length, 2);
 });
 
-test("root changes members and alarms in its own name", async () => {
+test("with auth enabled, root can change the membership and alarms", async () => {
   await using users = await serveUsers({}, { config: { strictReconfigCheck: false } });
   const { client, root } = users;
   const peerURLs = ["http://127.0.0.1:1"];
@@ -115,7 +115,7 @@ test("root changes members and alarms in its own name", async () => {
     assert.equal((await client.call(Maintenance, "alarm", { action, alarm: 1 }, root)).alarms.length, 1);
 });
 
-test("a token ends with the password, with the user, and with authentication; not with other changes", async () => {
+test("a password change, user deletion or AuthDisable invalidates a token, but adding a role does not", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   const read = (caller: typeof ann) => client.call(KV, "range", { key: bytes("app/w1") }, caller);
@@ -146,14 +146,14 @@ const newJwt = () => ({
   ...jwtKeys("ES256", { privateKey: pem("P-256"), publicKey: undefined }),
 });
 
-test("a password that changes while it is compared gives no JSON Web Token", async () => {
+test("Authenticate issues no JWT if the password changes during verification", async () => {
   await using users = await serveUsers({ jwt: newJwt(), bcryptCost: 10 });
   const signIn = failureOf(users.signIn("ann"));
   await users.client.call(Auth, "userChangePassword", { name: "ann", password: "" }, users.root); // needs no bcrypt
   assert.equal((await signIn).code, 3);
 });
 
-test("JSON Web Tokens: signed with the right key, for this algorithm, and not older than the password", async () => {
+test("a JWT is rejected if it is malformed, unsigned, wrongly signed or older than the user's password", async () => {
   await using users = await serveUsers({ jwt: newJwt() });
   const { client, root, ann } = users;
   const read = (token: string) => client.call(KV, "range", { key: bytes("app/w1") }, { metadata: { token } });
@@ -170,7 +170,7 @@ test("JSON Web Tokens: signed with the right key, for this algorithm, and not ol
   assert.throws(() => jwtKeys("ES256", pair), /not a pair/);
 });
 
-test("JSON Web Tokens are void in a restored cluster with the same keys, and when authentication is turned off", async () => {
+test("a JWT is invalid in a restored cluster with the same signing keys, and after auth is re-enabled", async () => {
   const jwt = newJwt();
   await using before = await serveUsers({ jwt });
   await using restored = await serveUsers({ jwt });
@@ -190,7 +190,7 @@ test("JSON Web Tokens are void in a restored cluster with the same keys, and whe
   assert.deepEqual(await failureOf(read(before, ann.metadata.token)), INVALID_TOKEN);
 });
 
-test("the first user who signs in to a restored cluster gives it its key, also for JSON Web Tokens", async () => {
+test("the first login to a restored cluster generates the token key, even in JWT mode", async () => {
   await using served = await serveMember({ limits: { jwt: newJwt(), bcryptCost: 4 } });
   using client = new TestClient(served.address);
   await client.call(Auth, "userAdd", { name: "root", password: "secret" });
@@ -203,7 +203,7 @@ test("the first user who signs in to a restored cluster gives it its key, also f
   await client.call(Auth, "userList", {}, { metadata: { token } });
 });
 
-test("a user without a password can't sign in with one, and root can't be locked out", async () => {
+test("a no-password user cannot log in with a password, and root cannot be deleted or lose its role", async () => {
   await using users = await serveUsers();
   const { client, root } = users;
   await client.call(Auth, "userAdd", { name: "certificate", options: { noPassword: true } }, root);
@@ -216,7 +216,7 @@ test("a user without a password can't sign in with one, and root can't be locked
   assert.equal((await failureOf(client.call(Auth, "userAdd", { name: "x", password: "é".repeat(37) }, root))).code, 3);
 });
 
-test("a password can be set by its hash, and the user then has no empty password", async () => {
+test("a password can be set as a bcrypt hash, after which an empty password is rejected", async () => {
   await using users = await serveUsers();
   const { client, root } = users;
   const hashedPassword = btoa(await hash("hashed", { cost: 4 }));
@@ -232,7 +232,7 @@ test("a password can be set by its hash, and the user then has no empty password
   await users.signIn("ann", "plain");
 });
 
-test("a permission is one of keys: none that ends before it begins, nor one without a key", async () => {
+test("RoleGrantPermission rejects an empty key, an empty range and a reversed range", async () => {
   await using users = await serveUsers();
   const { client, root } = users;
   const grant = (key: string, rangeEnd: string) =>
@@ -253,7 +253,7 @@ test("a permission is one of keys: none that ends before it begins, nor one with
   await grant("b", "\0");
 });
 
-test("a user that may read the first key may watch it by its short name, the empty one", async () => {
+test("a watch on the empty key is authorized as a watch on the smallest key, 0x00", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   await client.call(Auth, "roleGrantPermission", { name: "app", perm: { key: bytes("\0") } }, root);
@@ -263,7 +263,7 @@ test("a user that may read the first key may watch it by its short name, the emp
   watch.cancel();
 });
 
-test("a lock that is refused leaves no key", async () => {
+test("a Lock call that is denied permission leaves no key behind", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   const perm = { permType: 2, key: bytes("lock/"), rangeEnd: bytes("lock/z") } as const;
@@ -273,7 +273,7 @@ test("a lock that is refused leaves no key", async () => {
   assert.equal(left.count, 0n);
 });
 
-test("a watch of other keys is refused, and one ends when its permission is revoked", async () => {
+test("a watch without read permission is rejected, and revoking the permission cancels an active watch", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   const watch = client.stream(Watch, "watch", ann);
@@ -296,7 +296,7 @@ test("a watch of other keys is refused, and one ends when its permission is revo
   watch.cancel();
 });
 
-test("each call is logged once, with its user and outcome, and without values, passwords and tokens", async () => {
+test("the access log records each call once with its user and outcome, and omits values and credentials", async () => {
   const events: AccessEvent[] = [];
   await using users = await serveUsers({}, { accessed: (event) => events.push(event) });
   const { client, ann } = users;
@@ -334,7 +334,7 @@ test("each call is logged once, with its user and outcome, and without values, p
   watch.cancel();
 });
 
-test("root can save the data of a member that has lost the majority", async () => {
+test("root can call HashKV and Defragment on a member that has lost quorum", async () => {
   await using users = await serveUsers({}, { serve: serveFollower });
   const { client, root, ann, member, hosted } = users;
   await hosted.isolate();
@@ -346,7 +346,7 @@ test("root can save the data of a member that has lost the majority", async () =
   await assert.rejects(client.call(Auth, "userList", {}, root), /timed out/);
 });
 
-test("a certificate's user can watch on a stream that is older than its password", async () => {
+test("a user authenticated by certificate can create watchers on an open stream after a password change", async () => {
   await using users = await serveUsers({}, { certificateUser: () => "ann" });
   const { client, root } = users;
   const stream = client.stream(Watch, "watch");
@@ -360,7 +360,7 @@ test("a certificate's user can watch on a stream that is older than its password
   stream.cancel();
 });
 
-test("a certificate without a user is enough for health checks and monitoring, and for nothing else", async () => {
+test("a client certificate that matches no user can make only health and monitoring calls", async () => {
   await using users = await serveUsers({}, { certificateUser: () => "monitoring" });
   const { client, member } = users;
   const alarms = () => client.call(Maintenance, "alarm", {});
@@ -375,7 +375,7 @@ test("a certificate without a user is enough for health checks and monitoring, a
   assert.equal((await failureOf(client.call(Maintenance, "status", {}, forged))).code, INVALID_TOKEN.code);
 });
 
-test("a member that has not yet learned that authentication is on asks before it does what only root may", async () => {
+test("a lagging member catches up before a root-only call, in case authentication was just enabled", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { auth } = wholeReplica(served.member);

@@ -31,7 +31,7 @@ test("a connection that closed before it was accepted does not keep the server f
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const SETTINGS = "\0\0\0\x04\0\0\0\0\0";
 
-test("a client that finishes neither its handshake nor its headers is disconnected; afterwards it may be idle", async () => {
+test("the server disconnects clients with an incomplete handshake or headers, but keeps idle connections", async () => {
   await using served = await serveMember({ handshakeMsMax: 1000 });
   const [host, port] = served.address.split(":");
   const connect = (bytes: string): net.Socket => {
@@ -58,14 +58,14 @@ const WEB_SOCKET =
   "upgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==";
 
 for (const [what, head] of [
-  ["a body", `POST /v3/kv/put HTTP/1.1\r\nhost: a\r\ncontent-length: ${2 * BODY.length}\r\n\r\n`],
-  // A text of 4,000,000 bytes, with a mask of zeros.
+  ["an HTTP request body", `POST /v3/kv/put HTTP/1.1\r\nhost: a\r\ncontent-length: ${2 * BODY.length}\r\n\r\n`],
+  // The header of a text frame of 4,000,000 bytes, with an all-zero mask.
   [
-    "a WebSocket's message",
+    "a WebSocket message",
     `GET /v3/watch HTTP/1.1\r\nhost: a\r\n${WEB_SOCKET}\r\n\r\n\x81\xff\0\0\0\0\0\x3d\x09\0\0\0\0\0`,
   ],
 ]) {
-  test(`clients that never finish ${what} do not fill the memory`, async () => {
+  test(`clients that never finish ${what} cannot exhaust the server's memory`, async () => {
     const closedUnfinished = Promise.withResolvers<number>();
     await using served = await serveMember({
       observer: { closedUnfinished: (_client, bytes) => closedUnfinished.resolve(bytes) },

@@ -25,7 +25,7 @@ const create = (request: { key: Uint8Array; rangeEnd?: Uint8Array; startRevision
   requestUnion: { case: "createRequest" as const, value: request },
 });
 
-test("3.5.22: a watch from a future revision on delivers no event from before it", async () => {
+test("3.5.22: a watch that starts at a future revision receives no earlier events", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const watch = client.stream(Watch, "watch");
@@ -40,7 +40,7 @@ test("3.5.22: a watch from a future revision on delivers no event from before it
   watch.cancel();
 });
 
-test("3.5.28: calls that are refused before they begin are counted", async () => {
+test("3.5.28: the request metrics count calls that are rejected before their handler runs", async () => {
   const handled: (readonly [name: string, status: number])[] = [];
   const observer = { handled: ({ name }: { name: string }, status: number) => void handled.push([name, status]) };
   await using served = await serveMember({ observer, limits: { bcryptCost: 4 } });
@@ -50,7 +50,7 @@ test("3.5.28: calls that are refused before they begin are counted", async () =>
   assert.deepEqual(handled.at(-1), ["Range", 3]);
 });
 
-test("3.5.28 to 3.5.32: status, members and alarms need a user", async () => {
+test("3.5.28 to 3.5.32: Status, MemberList and Alarm require authentication", async () => {
   await using served = await serveMember({ limits: { bcryptCost: 4 } });
   const ann = await signInAnn(served);
   using client = new TestClient(served.address);
@@ -80,7 +80,7 @@ test("3.5.33: the permission to read one key doesn't allow watching the keys aft
   watch.cancel();
 });
 
-test("3.5.32: a WebSocket signs in with a token after Bearer", async () => {
+test("3.5.32: a WebSocket client can authenticate with a Bearer token", async () => {
   await using served = await serveMember({ limits: { bcryptCost: 4 } });
   const { metadata } = await signInAnn(served);
   const answerWith = async (protocols: string[]): Promise<string> => {

@@ -102,7 +102,7 @@ async function disarmAlarms({ member }: ServedMember): Promise<void> {
   for (const alarm of member.alarms.list()) await member.alarms.deactivate(alarm, "cluster");
 }
 
-test(`messages with any content are answered, or refused with a code (${replay})`, async () => {
+test(`gRPC messages with random content never cause an internal error (${replay})`, async () => {
   await using served = await serveMember(CHEAP_HASHES);
   const client = new grpc.Client(served.address, grpc.credentials.createInsecure());
   using sane = new TestClient(served.address);
@@ -121,7 +121,7 @@ test(`messages with any content are answered, or refused with a code (${replay})
   assert.ok((codes.get(0) ?? 0) > 100 && (codes.get(3) ?? 0) > 50, JSON.stringify([...codes]));
 });
 
-test(`damaged messages: a flipped bit, the end cut off (${replay})`, async () => {
+test(`the server survives truncated gRPC messages with flipped bits (${replay})`, async () => {
   await using served = await serveMember(CHEAP_HASHES);
   const client = new grpc.Client(served.address, grpc.credentials.createInsecure());
   using sane = new TestClient(served.address);
@@ -142,7 +142,7 @@ test(`damaged messages: a flipped bit, the end cut off (${replay})`, async () =>
   client.close();
 });
 
-test(`JSON with any content, whole and damaged (${replay})`, async () => {
+test(`the JSON gateway survives random and malformed requests (${replay})`, async () => {
   await using served = await serveMember(CHEAP_HASHES);
   using sane = new TestClient(served.address);
   const prng = new Prng(seed + 3);
@@ -168,7 +168,7 @@ test(`JSON with any content, whole and damaged (${replay})`, async () => {
   assert.ok((statuses.get(200) ?? 0) > 100 && (statuses.get(400) ?? 0) > 50, JSON.stringify([...statuses]));
 });
 
-test(`bytes on the port that are no HTTP at all, or are damaged HTTP/2 (${replay})`, async () => {
+test(`the client port survives random bytes and corrupt HTTP/2 frames (${replay})`, async () => {
   await using served = await serveMember(CHEAP_HASHES);
   using sane = new TestClient(served.address);
   const recorded = await recordedCall();

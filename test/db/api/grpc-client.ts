@@ -120,7 +120,7 @@ export async function failureOf(promise: Promise<unknown>): Promise<Failure> {
     }
     throw error;
   }
-  throw new Error("the call was not refused");
+  throw new Error("the call unexpectedly succeeded");
 }
 
 function method(service: DescService, name: string): { readonly input: DescMessage; readonly output: DescMessage } {

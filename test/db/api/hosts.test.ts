@@ -45,7 +45,7 @@ async function start(t: TestContext, given: Partial<ApiHost> = {}, starting = se
     const bytes = toBinary(method.input, create(method.input, request));
     stream.end(Buffer.concat([prefixOf(bytes), bytes]));
     const response = await buffer(stream);
-    assert.ok(response.length > 0, `${path} was refused`);
+    assert.ok(response.length > 0, `${path} was rejected`);
     return fromBinary(method.output, response.subarray(PREFIX_BYTES));
   };
   return { clock, host, server, session, dial, call };
@@ -56,7 +56,7 @@ function* twoSteps(): Steps<string> {
   return "done";
 }
 
-test("a member that is paused, with work pending and its time slice used up, doesn't delay another", async (t) => {
+test("a paused member with pending work does not delay another member in the same process", async (t) => {
   const [paused, other] = [await start(t), await start(t)];
   await paused.call(KV.method.put, { ...KEY, value: Buffer.from("paused") });
   const resume = paused.clock.pause();
@@ -74,7 +74,7 @@ test("a member that is paused, with work pending and its time slice used up, doe
   assert.equal(String(Buffer.from((await read).kvs[0]?.value ?? [])), "paused");
 });
 
-test("lease ids and tokens depend on the host alone", async (t) => {
+test("lease IDs and auth tokens are deterministic for a given ApiHost", async (t) => {
   const hasher = {
     concurrency: 1,
     hash: async (text: string) => text,
@@ -95,7 +95,7 @@ test("lease ids and tokens depend on the host alone", async (t) => {
   assert.notEqual((await run(2)).token, first.token);
 });
 
-test("a silent connection is closed by the host's time", async (t) => {
+test("the handshake timeout uses the ApiHost's clock", async (t) => {
   const { clock, dial, call } = await start(t);
   await call(KV.method.range, KEY);
   const closed = once(dial().resume(), "close");
@@ -104,7 +104,7 @@ test("a silent connection is closed by the host's time", async (t) => {
   assert.equal((await call(KV.method.range, KEY)).count, 0n, "an idle connection stays open");
 });
 
-test("a closed server leaves no timer, even without a leader", async (t) => {
+test("closing a GrpcServer cancels all its timers, even if there is no leader", async (t) => {
   const { clock, server, session, call } = await start(t, {}, serveRestarted());
   await call(KV.method.range, { ...KEY, serializable: true });
   assert.equal(clock.timers.size, 2, "the handshake's timeout, and the wait for a leader");

@@ -75,7 +75,7 @@ async function repeat(request: HttpRequest, response: HttpResponse): Promise<voi
 
 const KEY = { key: "YQ==", value: "MQ==" };
 
-test("the same answers over HTTP/2 as over HTTP/1.1", async () => {
+test("the HTTP endpoints return the same responses over HTTP/2 and HTTP/1.1", async () => {
   await using served = await serveMember({
     serveHttp: repeat,
     admitHttp: ({ headers }, response) => {
@@ -104,7 +104,7 @@ test("the same answers over HTTP/2 as over HTTP/1.1", async () => {
     );
 });
 
-test("a client can finish a request that is answered early, unless it never ends", async () => {
+test("an early HTTP/2 response lets the client finish its upload, but does not wait for an endless body", async () => {
   await using served = await serveMember();
   using client = new Http2Client(served);
   const body = Buffer.alloc(3_000_000, "x");
@@ -121,7 +121,7 @@ test("a client can finish a request that is answered early, unless it never ends
   assert.equal(await text(endless), "404 page not found\n");
 });
 
-test("a client that waits for status 100 gets it, and sends its body", async () => {
+test("an HTTP/2 request with Expect: 100-continue receives status 100 and can send its body", async () => {
   await using served = await serveMember();
   using client = new Http2Client(served);
   const stream = client.open({ method: "POST", path: "/v3/kv/put", headers: { expect: "100-continue" } });
@@ -130,7 +130,7 @@ test("a client that waits for status 100 gets it, and sends its body", async () 
   assert.match(await text(stream), /"revision":"2"/);
 });
 
-test("a bug in a handler ends the connection, and is reported", async () => {
+test("a write after the end of an HTTP/2 response is reported to the observer", async () => {
   const failed = Promise.withResolvers<unknown>();
   await using served = await serveMember({
     serveHttp: (_request, response) => {
@@ -145,7 +145,7 @@ test("a bug in a handler ends the connection, and is reported", async () => {
   assert.match(String(await failed.promise), /write after end/);
 });
 
-test("a watch streams its events, and takes more requests while it does", async () => {
+test("a JSON watch over HTTP/2 accepts further requests while it streams events", async () => {
   await using served = await serveMember();
   using client = new Http2Client(served);
   const watch = client.open({ method: "POST", path: "/v3/watch" });
@@ -171,7 +171,7 @@ async function* linesOf(stream: http2.ClientHttp2Stream): AsyncGenerator<Record<
   }
 }
 
-test("a client that resets its stream, or leaves, cancels the request; a response that is cut off resets the stream", async () => {
+test("an HTTP/2 reset or disconnect cancels the request, and a destroyed response resets the stream", async () => {
   let [begun, bodyFailed, closed] = [
     Promise.withResolvers<void>(),
     Promise.withResolvers<void>(),
@@ -207,7 +207,7 @@ test("a client that resets its stream, or leaves, cancels the request; a respons
   }
 });
 
-test("a response waits for a client that reads slowly, and a request for a handler that does", async () => {
+test("HTTP/2 flow control applies backpressure to both responses and request bodies", async () => {
   const chunk = Buffer.alloc(50_000, "x");
   let writes = 0;
   const reads = Promise.withResolvers<void>();
@@ -232,12 +232,12 @@ test("a response waits for a client that reads slowly, and a request for a handl
   const upload = client.open({ method: "POST", path: "/" });
   upload.end(Buffer.alloc(5_000_000, "y"));
   assert.equal((await client.ask({ path: "/v3/kv/range" })).status, 405);
-  assert.ok(upload.writableLength > 0, "the server hasn't taken all of it");
+  assert.ok(upload.writableLength > 0, "the server hasn't read the whole body");
   reads.resolve();
   assert.equal(await text(upload), "5000000");
 });
 
-test("bodies that are never finished do not fill the memory, though they are JSON", async () => {
+test("unfinished JSON request bodies over HTTP/2 cannot exhaust the server's memory", async () => {
   const closedUnfinished = Promise.withResolvers<number>();
   await using served = await serveMember({
     observer: { closedUnfinished: (_client, bytes) => closedUnfinished.resolve(bytes) },
@@ -252,7 +252,7 @@ test("bodies that are never finished do not fill the memory, though they are JSO
   assert.ok((await closedUnfinished.promise) > 200_000_000);
 });
 
-test("over TLS the client chooses the protocol, and must keep to it", async () => {
+test("a TLS client that negotiates h2 and then sends HTTP/1.1 gets a protocol error", async () => {
   const credentials = await selfSigned({ name: "member", hosts: ["127.0.0.1"], days: 1 });
   await using hosted = await memberInMemory();
   const server = new ApiServer({ host: createApiHost(systemClock), member: hosted.member });

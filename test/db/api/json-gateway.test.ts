@@ -40,7 +40,7 @@ async function all<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
   return collected;
 }
 
-test("names as in the .proto files, 64-bit numbers as text, bytes in base64, defaults left out", async () => {
+test("the JSON gateway uses .proto field names, strings for int64 and base64 for bytes, and omits defaults", async () => {
   await using served = await serveMember();
   const header = {
     cluster_id: "17489459147266702946",
@@ -68,7 +68,7 @@ test("names as in the .proto files, 64-bit numbers as text, bytes in base64, def
   assert.deepEqual(txn.body["responses"], [{ response_range: { header: { revision: "2" }, kvs: [kv], count: "1" } }]);
 });
 
-test("errors: etcd's text, gRPC's code, HTTP's status", async () => {
+test("JSON gateway errors carry etcd's message, the gRPC code and the matching HTTP status", async () => {
   await using served = await serveMember();
   const error = (code: number, message: string) => ({ error: message, code, message });
   const refused = async (path: string, body: unknown) => post(served.address, path, body);
@@ -116,7 +116,7 @@ test("after a request that is too large, the connection serves the next one", as
   agent.destroy();
 });
 
-test("Grpc-Timeout is the deadline of a call, and of a stream", async () => {
+test("the Grpc-Timeout header sets the deadline of unary and streaming JSON calls", async () => {
   await using served = await serveMember();
   const late = { error: "context deadline exceeded", code: 4, message: "context deadline exceeded" };
   served.member.linearize = () => new Promise(() => undefined);
@@ -140,7 +140,7 @@ test("Grpc-Timeout is the deadline of a call, and of a stream", async () => {
   assert.deepEqual([malformed.status, malformed.body["message"]], [400, "invalid grpc-timeout: soon"]);
 });
 
-test("other paths and methods; what is not the gateway's goes to the server's own handler", async () => {
+test("the JSON gateway rejects unknown /v3 paths and methods, and passes other paths to serveHttp", async () => {
   await using served = await serveMember({
     serveHttp: (request, response) => void response.end(`own ${request.url}`),
     admitHttp: ({ headers }, response) => {
@@ -159,7 +159,7 @@ test("other paths and methods; what is not the gateway's goes to the server's ow
   assert.deepEqual(await get("/v3/kv/range", { method: "POST", headers: { "x-foreign": "1" } }), [421, ""]);
 });
 
-test("watch: one object per line; the client may send more requests while it listens", async () => {
+test("a JSON watch sends one object per line and accepts further requests while it streams", async () => {
   await using served = await serveMember();
   const gone = new AbortController();
   const requests = new TransformStream<string, Uint8Array>({
@@ -192,7 +192,7 @@ test("watch: one object per line; the client may send more requests while it lis
   await assert.rejects(told.next());
 });
 
-test("beyond jsonCallsMax, a call waits for the end of another one, whichever connections they use", async () => {
+test("jsonCallsMax limits concurrent JSON calls across all connections and queues the rest", async () => {
   await using served = await serveMember({ jsonCallsMax: 1 });
   const gone = new AbortController();
   const body = '{"create_request":{"key":"YQ=="}}';
@@ -207,7 +207,7 @@ test("beyond jsonCallsMax, a call waits for the end of another one, whichever co
   assert.equal((await waiting).status, 200);
 });
 
-test("keep-alives and snapshots are lines, too; an error of a stream is one", async () => {
+test("the JSON gateway streams keep-alives, snapshots and stream errors as one object per line", async () => {
   await using served = await serveMember();
   await post(served.address, "/v3/lease/grant", { TTL: 30, ID: 7 });
   const response = await fetch(`http://${served.address}/v3/lease/keepalive`, {
@@ -234,7 +234,7 @@ test("keep-alives and snapshots are lines, too; an error of a stream is one", as
   assert.deepEqual([broken.status, grpc_code, http_code], [400, 3, 400]);
 });
 
-test("a client that leaves in the middle of everything ends only itself", async () => {
+test("a client that disconnects mid-request does not affect other clients", async () => {
   await using served = await serveMember();
   const [host, port] = served.address.split(":");
   for (const text of [
@@ -254,7 +254,7 @@ test("a client that leaves in the middle of everything ends only itself", async 
   assert.equal((await post(served.address, "/v3/kv/put", { key: "YQ==" })).status, 200);
 });
 
-test("an observer receives every call, on any transport", async () => {
+test("the API observer is notified of both gRPC and JSON calls", async () => {
   class Counts {
     started: string[] = [];
     handled: [name: string, status: number][] = [];
@@ -282,7 +282,7 @@ test("an observer receives every call, on any transport", async () => {
   ]);
 });
 
-test("transactions nest as deep as in etcd, and deeper ones are refused with a reason", async () => {
+test("JSON transactions have etcd's nesting limit, and deeper transactions are rejected with a clear error", async () => {
   await using served = await serveMember();
   const answers = [
     [127, /"response_put"/],

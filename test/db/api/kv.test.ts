@@ -10,7 +10,7 @@ import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveLearner } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
 
-test("put, range, delete: with the header on everything", async () => {
+test("Put, Range and DeleteRange return the expected results and response headers", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const put = await client.call(KV, "put", { key: bytes("a"), value: bytes("1") });
@@ -28,7 +28,7 @@ test("put, range, delete: with the header on everything", async () => {
   assert.deepEqual([removed.deleted, removed.header?.revision, text(removed.prevKvs[0]?.value)], [1n, 4n, "2"]);
 });
 
-test("requests that are wrong whatever the state is: etcd's codes and texts", async () => {
+test("invalid KV requests fail with etcd's status codes and messages", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const invalid = (details: string) => ({ code: 3, details: `etcdserver: ${details}` });
@@ -60,7 +60,7 @@ test("requests that are wrong whatever the state is: etcd's codes and texts", as
   await client.call(KV, "put", { key });
 });
 
-test("a compaction at 0 is accepted until the first real one, and changes nothing that members compare", async () => {
+test("compacting at revision 0 leaves the store hash unchanged, and fails after a real compaction", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { store } = wholeReplica(served.member).watchable;
@@ -86,7 +86,7 @@ function compacted(): object {
   return { code: 11, details: "etcdserver: mvcc: required revision has been compacted" };
 }
 
-test("a transaction: compares, nested answers, duplicates, too many operations", async () => {
+test("Txn evaluates compares, returns nested responses, and rejects duplicate keys and too many operations", async () => {
   await using served = await serveMember({ limits: { txnOperationsMax: 4 } });
   using client = new TestClient(served.address);
   const put = (key: string) => ({ request: { case: "requestPut" as const, value: { key: bytes(key) } } });
@@ -114,7 +114,7 @@ test("a transaction: compares, nested answers, duplicates, too many operations",
   });
 });
 
-test("size: what etcd's log refuses, and what gRPC does not even read", async () => {
+test("an oversized put fails with etcd's request size error or gRPC's message size error", async () => {
   await using served = await serveMember({ limits: { requestBytesMax: 100_000 } });
   using client = new TestClient(served.address);
   const put = (length: number) => client.call(KV, "put", { key: bytes("k"), value: new Uint8Array(length) });
@@ -125,7 +125,7 @@ test("size: what etcd's log refuses, and what gRPC does not even read", async ()
   assert.match(details, /^grpc: received message larger than max \(7000\d\d vs\. 624288\)$/);
 });
 
-test("RangeStream waits for the next store while a snapshot is installed", async () => {
+test("RangeStream waits for the replacement store while a snapshot is being installed", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { watchable } = wholeReplica(served.member);
@@ -140,7 +140,7 @@ test("RangeStream waits for the next store while a snapshot is installed", async
   assert.equal((await first.next()).rangeResponse?.count, 1n);
 });
 
-test("RangeStream: chunks of one revision, header and count in the last one", async () => {
+test("RangeStream returns the keys in chunks, with the header and count in the last chunk", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const value = new Uint8Array(400_000);
@@ -165,7 +165,7 @@ test("RangeStream: chunks of one revision, header and count in the last one", as
   assert.equal((await sorted.ended()).code, 12);
 });
 
-test("a deadline, an unknown method, a message that is none", async () => {
+test("an expired deadline, an unknown method and a malformed message each get the right gRPC status", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   served.member.linearize = () => new Promise(() => undefined);
@@ -184,7 +184,7 @@ test("a learner serves only serializable reads", async () => {
   await client.call(KV, "range", { key: bytes("k"), serializable: true });
 });
 
-test("without a leader, a serializable read is refused only if it demands one", async () => {
+test("without a leader, a serializable read is rejected only if it has the hasleader header", async () => {
   await using served = await serveFollower();
   using client = new TestClient(served.address);
   await served.hosted.isolate();
@@ -206,7 +206,7 @@ test("a transaction that only compares is linearizable", async (t) => {
   assert.equal((await client.call(KV, "txn", { compare })).succeeded, true);
 });
 
-test("a transaction whose answer is too large says that it was carried out", async () => {
+test("the error for an oversized Txn response states that the transaction was applied", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   await client.call(KV, "put", { key: bytes("large"), value: new Uint8Array(1_400_000) });

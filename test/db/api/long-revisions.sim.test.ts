@@ -29,7 +29,7 @@ function change(watchable: WatchableStore): void {
 
 const EXPECTED = ["PUT k0000 value of k0000", ...KEYS.map((key) => `DELETE ${key} value of ${key}`), "PUT kz "];
 
-test("no step reads or encodes more than a chunk, and watchers of the same keys share the work", (t) => {
+test("syncWatchers reads and encodes a bounded batch per call, shared among watchers of the same range", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()));
   fill(watchable);
   const encoded = new Set<readonly WatcherEvent[]>();
@@ -54,7 +54,7 @@ test("no step reads or encodes more than a chunk, and watchers of the same keys 
   }
 });
 
-test("a step doesn't compare every event with every watcher of a single key", () => {
+test("syncWatchers does not match every event against every single-key watcher", () => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()));
   fill(watchable);
   const stream = watchable.openStream();
@@ -74,7 +74,7 @@ test("a step doesn't compare every event with every watcher of a single key", ()
   assert.equal(looks, KEYS.length);
 });
 
-test("many watchers of small ranges: the revision is read once, and few events stay objects", (t) => {
+test("with many watchers of small ranges, a large revision is read once and few events remain unencoded", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 10_000 });
   fill(watchable);
   const stream = watchable.openStream({ encode: (events) => new WatchEncoder().encodeChunks(events) });
@@ -90,7 +90,7 @@ test("many watchers of small ranges: the revision is read once, and few events s
 });
 
 for (const fragment of [false, true]) {
-  test(`over gRPC it arrives in order, ${fragment ? "in consecutive fragments" : "in one message"}`, async () => {
+  test(`a gRPC watcher receives a large revision in order, ${fragment ? "in consecutive fragments" : "in one message"}`, async () => {
     await using served = await serveMember();
     using client = new TestClient(served.address);
     fill(wholeReplica(served.member).watchable);
@@ -115,7 +115,7 @@ for (const fragment of [false, true]) {
   });
 }
 
-test("the keys of a large lease are listed over several turns, as they were when the call began", async (t) => {
+test("LeaseTimeToLive lists a consistent view of a large lease's keys over several event loop iterations", async (t) => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { watchable } = wholeReplica(served.member);
@@ -140,7 +140,7 @@ test("the keys of a large lease are listed over several turns, as they were when
   });
   const { keys } = await client.call(Lease, "leaseTimeToLive", { ID, keys: true });
   assert.deepEqual(keys.map(text), KEYS);
-  assert.ok(readInOneTurn < KEYS.length, `${readInOneTurn} keys in one turn`);
+  assert.ok(readInOneTurn < KEYS.length, `${readInOneTurn} keys in one event loop iteration`);
 });
 
 interface JsonLine {
@@ -149,7 +149,7 @@ interface JsonLine {
   };
 }
 
-test("over JSON it is one line", async () => {
+test("a JSON watcher receives a large revision in a single line", async () => {
   await using served = await serveMember();
   fill(wholeReplica(served.member).watchable);
   const request = '{"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}}';

@@ -50,10 +50,10 @@ function callerOf(member: Member): (name: string, calling?: Calling) => Promise<
   };
 }
 
-test("a member that has never caught up refuses every call but the probe, and the status of its page", async () => {
+test("a member that has never caught up rejects web UI requests and every RPC except health checks", async () => {
   await using joining = await serveJoining();
   const { member } = joining;
-  assert.equal(member.isLearner, false, "a learner's refusal has the same text");
+  assert.equal(member.isLearner, false, "a learner would return the same error");
   const call = callerOf(member);
   const refusal = { code: "unavailable", message: "etcdserver: rpc not supported for learner" };
   for (const { path } of METHODS.filter(({ service }) => service !== "grpc.health.v1.Health"))
@@ -65,7 +65,7 @@ test("a member that has never caught up refuses every call but the probe, and th
   await assert.rejects(call("/Put", { headers: fromKeelson }), { message: "etcdserver: no leader" });
 });
 
-test("a call that waits for the first catch-up is judged by the users that arrive with it", async () => {
+test("a call that waits for a joining member to catch up is authorized against the caught-up auth state", async () => {
   await using joining = await serveJoining({ config: { electionTimeoutMs: 50_000 } });
   for (const change of ENABLE) await joining.cluster.at(0).member.changeUsers({ type: "auth", change, by: "cluster" });
   const refused = assert.rejects(callerOf(joining.member)("/Status"), /user name is empty/);
@@ -95,7 +95,7 @@ const READS: readonly (readonly [name: string, request: object])[] = [
   ["/Observe", { name: bytes("e") }],
 ];
 
-test("a lagging member that knows no user yet asks the leader, and then refuses a caller without one", async () => {
+test("a lagging member rejects unauthenticated reads once it learns from the leader that auth is enabled", async () => {
   for (const [name, request] of READS) {
     await using hosted = await memberInMemory();
     const { member } = hosted;
@@ -105,7 +105,7 @@ test("a lagging member that knows no user yet asks the leader, and then refuses 
   }
 });
 
-test("a password that changes during the last wait of a read ends the read", async () => {
+test("a read fails if the caller's password changes while the read is waiting", async () => {
   await using users = await serveUsers();
   const { member } = users;
   await users.client.call(Lease, "leaseGrant", { ID: 7n, TTL: 60n }, users.root);
@@ -137,7 +137,7 @@ test("a queued backup sends nothing once its user has lost the role root", async
   await Promise.all([...running, assert.rejects(queued, /permission denied/)]);
 });
 
-test("a backup and a range in chunks end at the chunk after a revocation", async () => {
+test("Snapshot and RangeStream send no further chunks after the caller's permission is revoked", async () => {
   await using users = await serveUsers();
   const { member, client, root, ann } = users;
   for (const key of ["a", "b", "c"])
@@ -154,14 +154,14 @@ test("a backup and a range in chunks end at the chunk after a revocation", async
   }
 });
 
-test("a backup doesn't wait for a leader that is lost meanwhile", async () => {
+test("the Snapshot RPC stops waiting for a read index when the member loses its leader", async () => {
   await using users = await serveUsers({}, { serve: serveFollower });
   const { member, root } = users;
   member.linearize = () => new Promise(() => void users.hosted.isolate());
   await callerOf(member)("/Snapshot", { headers: root.metadata });
 });
 
-test("a waiting lock is not granted to a user whose permission is revoked as its turn comes", async () => {
+test("a waiter does not acquire a lock if its permission is revoked just as the lock is released", async () => {
   await using users = await serveUsers();
   const { member, client, root, ann } = users;
   const name = bytes("app/w");
@@ -174,7 +174,7 @@ test("a waiting lock is not granted to a user whose permission is revoked as its
   assert.deepEqual(await waiting, DENIED);
 });
 
-test("a member that CORRUPT names refuses linearizable reads of its store, and serves the repair", async () => {
+test("a member with a CORRUPT alarm rejects linearizable reads but still serves maintenance calls", async () => {
   await using users = await serveUsers();
   const { member } = users;
   await users.client.call(Lease, "leaseGrant", { ID: 7n, TTL: 60n }, users.root);

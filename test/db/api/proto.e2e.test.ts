@@ -8,7 +8,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const root = path.join(import.meta.dirname, "../../..");
 
-test("`npm run proto` would change nothing", () => {
+test("the generated protobuf code is up to date with `npm run proto`", () => {
   const folder = temporaryDirectory();
   const template = path.join(folder, "buf.gen.yaml");
   const out = path.join(folder, "out");

@@ -11,7 +11,7 @@ async function grant(client: TestClient, ID: bigint): Promise<bigint> {
   return (await client.call(Lease, "leaseGrant", { TTL: 60n, ID })).ID;
 }
 
-test("a lock goes from holder to holder in the order in which they came", async () => {
+test("the Lock service grants a lock in request order", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const name = bytes("lock");
@@ -36,7 +36,7 @@ test("a lock goes from holder to holder in the order in which they came", async 
   assert.deepEqual(order, ["lock/a", "lock/b", "lock/c"]);
 });
 
-test("locking again with the same lease is one lock; without a lease the server grants one", async () => {
+test("Lock is idempotent for the same lease, and grants a lease if the request has none", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   await grant(client, 7n);
@@ -52,7 +52,7 @@ test("locking again with the same lease is one lock; without a lease the server 
   });
 });
 
-test("a waiter whose lease ends does not get the lock; a cancelled one leaves no key", async () => {
+test("a lock waiter fails when its lease is revoked, and a cancelled waiter leaves no key behind", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (const lease of [7n, 8n]) await grant(client, lease);
@@ -74,7 +74,7 @@ test("a waiter whose lease ends does not get the lock; a cancelled one leaves no
   assert.deepEqual(await waiting, { code: 2, details: "mutex: session is expired" });
 });
 
-test("a lock isn't granted by a member that hasn't applied the end of the waiter's lease yet", async (t) => {
+test("a lagging member does not grant a lock to a waiter whose lease has been revoked", async (t) => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { member } = served;
@@ -97,7 +97,7 @@ test("unlocking deletes the holder's key", async () => {
   assert.equal((await client.call(KV, "range", { key })).count, 0n);
 });
 
-test("a candidate whose lease ends is refused at once, and does not lead beside the next leader", async () => {
+test("Campaign fails immediately when the candidate's lease is revoked, and the next candidate wins", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (const lease of [7n, 8n, 9n]) await grant(client, lease);
@@ -117,7 +117,7 @@ test("a candidate whose lease ends is refused at once, and does not lead beside 
   assert.equal(text((await next).leader?.key), "e/9");
 });
 
-test("an election: the leader proclaims, resigns, and the next one leads; an observer sees all of it", async () => {
+test("the Election service supports Campaign, Proclaim and Resign, and Observe reports each change", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (const lease of [7n, 8n]) await grant(client, lease);

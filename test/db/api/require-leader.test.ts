@@ -19,7 +19,7 @@ function openWatch(client: TestClient, options = WITH_LEADER) {
   return stream;
 }
 
-test("during an election, new watches and keep-alive streams wait, and unary calls are refused", async () => {
+test("during an election, hasleader watch and keep-alive streams wait, and unary calls are rejected", async () => {
   await using served = await serveFollower({ limits: LONG_WAIT });
   using client = new TestClient(served.address);
   const { ID } = await client.call(Lease, "leaseGrant", { TTL: 60n });
@@ -36,7 +36,7 @@ test("during an election, new watches and keep-alive streams wait, and unary cal
   }
 });
 
-test("when no leader is elected in time, waiting streams are refused, and so are later ones", async () => {
+test("if no leader is elected in time, both waiting and new hasleader streams are rejected", async () => {
   await using served = await serveFollower({ limits: { streamsWithoutLeaderMs: 100 } });
   using client = new TestClient(served.address);
   await client.call(KV, "range", { key });
@@ -45,7 +45,7 @@ test("when no leader is elected in time, waiting streams are refused, and so are
   await assert.rejects(openWatch(client).next(), NO_LEADER);
 });
 
-test("a watch of Keelson's client leaves a member without a leader immediately", async () => {
+test("Keelson's client fails a watch over immediately from a member that has no leader", async () => {
   await using cutOff = await serveFollower({ limits: LONG_WAIT });
   const healthy = cutOff.cluster.at(0);
   await cutOff.hosted.isolate();
@@ -55,7 +55,7 @@ test("a watch of Keelson's client leaves a member without a leader immediately",
   assert.equal(healthy.member.watchable.metrics().watchers, 1);
 });
 
-test("a member that is catching up doesn't answer 'no leader' during an election, so that the client retries", async () => {
+test("a joining member returns a retryable error instead of 'no leader'", async () => {
   await using served = await serveJoining({ limits: LONG_WAIT });
   using client = new TestClient(served.address);
   await assert.rejects(openWatch(client).next(), { code: 14, details: "etcdserver: rpc not supported for learner" });

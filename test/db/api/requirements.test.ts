@@ -10,7 +10,7 @@ import { bind } from "../../../src/db/api/service.ts";
 import { Health } from "../../../src/protocol/etcd/proto/index.ts";
 import { memberInMemory } from "../../support/memory-host.ts";
 
-test("a method that is not in the table is denied, even while authentication is off", async () => {
+test("a method that is not in the permission table is denied, even while authentication is off", async () => {
   const [listed] = bind(Health, { check: () => ({}), watch: () => Promise.resolve() });
   assert.ok(listed !== undefined);
   await using hosted = await memberInMemory();

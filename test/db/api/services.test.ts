@@ -13,7 +13,7 @@ import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveLeader } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
 
-test("leases: shortest and longest time, chosen ids, keys, the end", async () => {
+test("the Lease service enforces TTL limits, accepts explicit IDs, lists keys and deletes them on revoke", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   served.clock.freeze();
@@ -70,7 +70,7 @@ test("leases are listed in the order in which they were granted", async () => {
   );
 });
 
-test("keep-alives are answered in order; an unknown lease has 0 seconds", async (t) => {
+test("LeaseKeepAlive responds in request order, and returns TTL 0 for an unknown lease", async (t) => {
   await using served = await serveMember();
   const keepAlive = t.mock.method(served.member.leases, "keepAlive");
   using client = new TestClient(served.address);
@@ -94,7 +94,7 @@ test("keep-alives are answered in order; an unknown lease has 0 seconds", async 
   assert.equal((await stream.ended()).code, 0);
 });
 
-test("cluster: members come, are promoted and go; addresses are checked", async () => {
+test("the Cluster service adds, promotes, updates and removes members, and validates peer URLs", async () => {
   await using served = await serveLeader({ config: { strictReconfigCheck: false } });
   using client = new TestClient(served.address);
   const invalid = { code: 3, details: "etcdserver: given member URLs are invalid" };
@@ -119,7 +119,7 @@ test("cluster: members come, are promoted and go; addresses are checked", async 
   assert.deepEqual([members[0]?.ID, members[0]?.name], [served.member.memberId, "m1"]);
 });
 
-test("status and alarms, in etcd's words", async () => {
+test("Status and Alarm report errors and alarms in etcd's format", async () => {
   await using served = await serveFollower();
   using client = new TestClient(served.address);
   const memberID = served.member.memberId;
@@ -149,7 +149,7 @@ test("status and alarms, in etcd's words", async () => {
   }
 });
 
-test("hashes, defragmentation, leadership", async () => {
+test("HashKV, Hash, Defragment, MoveLeader and Downgrade return the expected results and errors", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   await client.call(KV, "put", { key: bytes("a") });
@@ -175,7 +175,7 @@ test("hashes, defragmentation, leadership", async () => {
   assert.equal((await failureOf(client.call(Maintenance, "downgrade", {}))).code, 12);
 });
 
-test("a snapshot is whole sectors, then its SHA-256, and can be loaded", async () => {
+test("the Snapshot RPC streams a restorable, 512-byte aligned image followed by its SHA-256", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (let count = 0; count < 20; count++) {
@@ -201,7 +201,7 @@ test("a snapshot is whole sectors, then its SHA-256, and can be loaded", async (
   assert.equal(new Store(engine).revision, 21);
 });
 
-test("auth of a cluster that has none; health", async () => {
+test("the Auth and Health services respond correctly while authentication is disabled", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const status = await client.call(Auth, "authStatus", {});

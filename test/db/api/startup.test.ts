@@ -22,7 +22,7 @@ async function serveStarting(t: TestContext) {
   return { server, address: `127.0.0.1:${port}` };
 }
 
-test("calls wait for the end of an ordinary start; one that the client gave up is not carried out", async (t) => {
+test("calls wait for startup to finish, and a call that timed out in the meantime is not executed", async (t) => {
   const { server, address } = await serveStarting(t);
   using client = new TestClient(address);
   await client.call(Health, "check", {});
@@ -38,7 +38,7 @@ test("calls wait for the end of an ordinary start; one that the client gave up i
   assert.equal((await client.call(KV, "range", { key, rangeEnd: bytes("z") })).count, 1n);
 });
 
-test("while handshakes are delayed, only a connection with a request is greeted", async (t) => {
+test("after delayHandshakes, the server sends HTTP/2 SETTINGS only on connections that send a request", async (t) => {
   const { server, address } = await serveStarting(t);
   server.delayHandshakes();
   const [waiting, probing] = [http2.connect(`http://${address}`), http2.connect(`http://${address}`)];
@@ -56,7 +56,7 @@ test("while handshakes are delayed, only a connection with a request is greeted"
   await greeted;
 });
 
-test("during a long start calls are refused with the reason, and the same connection serves afterwards", async (t) => {
+test("during a slow startup, calls are rejected with the reason, and the connection remains usable", async (t) => {
   const { server, address } = await serveStarting(t);
   using client = new TestClient(address);
   const refusal = { code: 14, details: `etcdserver: ${REASON}` };
@@ -73,7 +73,7 @@ test("during a long start calls are refused with the reason, and the same connec
   assert.equal((await client.call(KV, "range", { key })).count, 0n);
 });
 
-test("Keelson's client reports the reason, or goes on to a member that serves", async (t) => {
+test("Keelson's client fails over from a starting member, or reports why the member is not ready", async (t) => {
   const { server, address } = await serveStarting(t);
   server.refuse(REASON);
   await using alone = new Client({ endpoints: [address], requestTimeoutMs: 1000 });

@@ -37,7 +37,7 @@ function clockOf({ mock }: TestContext): (ms: number) => void {
 }
 
 for (const [kind, options] of Object.entries(KINDS)) {
-  test(`${kind}: a new key voids all tokens and ends their watchers, and only root may ask for it`, async () => {
+  test(`${kind}: key rotation requires root, invalidates all tokens and cancels their watchers`, async () => {
     await using users = await serveUsers(options());
     const { client, root, ann } = users;
     const watch = client.stream(Watch, "watch", ann);
@@ -51,7 +51,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     watch.cancel();
   });
 
-  test(`${kind}: after the expiry, a stream creates no watcher and renews no lease, and its watchers go on`, async (t) => {
+  test(`${kind}: an expired token cannot create watchers or renew leases, but existing watchers continue`, async (t) => {
     const pass = clockOf(t);
     await using users = await serveUsers(options());
     const { client, ann } = users;
@@ -73,7 +73,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
   });
 }
 
-test("the key on an old disk signs nothing after the replacement, not even through a member that lags", async () => {
+test("after key rotation, tokens signed with the old key are rejected, even if a lagging member accepted them", async () => {
   await using users = await serveUsers();
   const { client, member, root } = users;
   const oldDisk = { auth: new AuthState(wholeReplica(member).watchable.store), clusterVersion: member.clusterVersion };
@@ -89,7 +89,7 @@ test("the key on an old disk signs nothing after the replacement, not even throu
   await assert.rejects(proposed, /invalid auth token/);
 });
 
-test("a new key interrupts neither the watchers nor the writes of a certificate's user", async (t) => {
+test("key rotation does not interrupt the watchers or writes of a user authenticated by certificate", async (t) => {
   await using users = await serveUsers({}, { certificateUser: () => "ann" });
   const { client, member } = users;
   const watch = client.stream(Watch, "watch");
@@ -106,7 +106,7 @@ test("a new key interrupts neither the watchers nor the writes of a certificate'
   watch.cancel();
 });
 
-test("a token expires only when it is idle for the TTL, and a renewal of a lease is a use", async (t) => {
+test("a token expires only after being idle for its TTL, and lease renewals count as activity", async (t) => {
   const pass = clockOf(t);
   await using users = await serveUsers({ tokenExpiry: new TokenExpiry({ ttlMs: TTL_MS }) });
   const { client, ann } = users;
@@ -131,7 +131,7 @@ test("without a TTL, a token doesn't expire", async (t) => {
   await read(users, users.ann);
 });
 
-test("before cluster version 4, tokens keep their format and don't expire; afterwards those in use stay valid", async (t) => {
+test("before cluster version 4, tokens keep the old format and never expire; active tokens survive the upgrade", async (t) => {
   const pass = clockOf(t);
   await using users = await serveUsers({ tokenExpiry: new TokenExpiry({ ttlMs: TTL_MS }) });
   const olderCluster = t.mock.getter(users.member, "clusterVersion", () => 3);

@@ -18,7 +18,7 @@ const cancel = (watchId: bigint) => ({ requestUnion: { case: "cancelRequest" as 
 const progress = { requestUnion: { case: "progressRequest" as const, value: {} } };
 const keysOf = ({ events }: WatchResponse): string[] => events.map(({ type, kv }) => `${type}${text(kv?.key)}`);
 
-test("created, events, cancelled; ids from 0 or as the client chooses", async () => {
+test("Watch creates, notifies and cancels watchers, with automatic or client-chosen IDs", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch");
@@ -44,7 +44,7 @@ test("created, events, cancelled; ids from 0 or as the client chooses", async ()
   assert.deepEqual([after.watchId, after.events.length, after.header?.revision], [-1n, 0, 3n]);
 });
 
-test("the past, previous versions, filters; compacted: first created, then cancelled", async () => {
+test("Watch replays history with prevKv and filters, and cancels a watcher whose start revision is compacted", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (const value of ["1", "2", "3"]) await client.call(KV, "put", { key: bytes("a"), value: bytes(value) });
@@ -119,7 +119,7 @@ test("an idle watcher that asked for progress is notified periodically", async (
   assert.equal((await stream.next()).watchId, 0n);
 });
 
-test("progress that is due in a hundred years is not due at once", async () => {
+test("a very long progress notification interval does not overflow the timer and fire immediately", async () => {
   await using served = await serveMember({ limits: { progressNotifyMs: 100 * 365 * 86_400_000 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch");
@@ -130,7 +130,7 @@ test("progress that is due in a hundred years is not due at once", async () => {
   assert.equal((await stream.next()).events.length, 1);
 });
 
-test("while a member starts, a call that demands a leader waits until there is one", async () => {
+test("after a restart, a hasleader call waits until the member has a leader", async () => {
   await using served = await serveRestarted({ limits: { streamsWithoutLeaderMs: 3_600_000 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
@@ -142,7 +142,7 @@ test("while a member starts, a call that demands a leader waits until there is o
   assert.equal((await wanted).count, 0n);
 });
 
-test("while a member starts, a call that demands a leader is refused if there is none for a while", async () => {
+test("after a restart, a hasleader call is rejected if the member finds no leader in time", async () => {
   await using served = await serveRestarted({ limits: { streamsWithoutLeaderMs: 50 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
@@ -150,7 +150,7 @@ test("while a member starts, a call that demands a leader is refused if there is
   assert.equal((await stream.ended()).details, "etcdserver: no leader");
 });
 
-test("a stream that demands a leader ends when there is none for a while", async () => {
+test("a hasleader watch stream is closed when the member has had no leader for too long", async () => {
   await using served = await serveFollower({ limits: { streamsWithoutLeaderMs: 50 } });
   using client = new TestClient(served.address);
   const loyal = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
@@ -167,7 +167,7 @@ test("a stream that demands a leader ends when there is none for a while", async
   assert.deepEqual(keysOf(await other.next()), ["0a"]);
 });
 
-test(`slow readers get everything, in order, whatever they started from (${replay})`, async () => {
+test(`slow watchers receive every event in order from any start revision (${replay})`, async () => {
   await using served = await serveMember({ config: { replicaLimits: { watchStreamBytesMax: 20_000 } } });
   const { member } = served;
   using client = new TestClient(served.address);
@@ -206,7 +206,7 @@ test(`slow readers get everything, in order, whatever they started from (${repla
   }
 });
 
-test("a revision with thousands of changes comes as one message", async () => {
+test("a watcher receives every event of a revision with thousands of changes", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch");

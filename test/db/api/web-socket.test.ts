@@ -44,7 +44,7 @@ async function connect({ address }: ServedMember, path: string, protocols: strin
   };
 }
 
-test("a watch: a message for each request, and for each response", async () => {
+test("a WebSocket watch uses one message per request and one per response", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   {
@@ -64,7 +64,7 @@ test("a watch: a message for each request, and for each response", async () => {
   while (served.member.watchable.metrics().watchers > 0) await new Promise(setImmediate);
 });
 
-test("an error ends the stream with its reason, as a message", async () => {
+test("a WebSocket stream sends an error as a message and then closes", async () => {
   await using served = await serveMember();
   await using watch = await connect(served, "/v3beta/watch");
   watch.send({ create_request: [] });
@@ -72,14 +72,14 @@ test("an error ends the stream with its reason, as a message", async () => {
   await watch.closed;
 });
 
-test("a page gives its token as a protocol, since it can't set headers", async () => {
+test("a browser can pass its token as a WebSocket subprotocol, because it cannot set headers", async () => {
   await using served = await serveMember();
   await using renewal = await connect(served, "/v3/lease/keepalive", ["Bearer", "abc.1"]);
   renewal.send({ ID: 5 });
   assert.match(JSON.stringify(await renewal.next()), /"ID":"5"/);
 });
 
-test("other upgrades are ignored, and those of foreign origins refused like their requests", async () => {
+test("the server ignores unsupported Upgrade headers and rejects cross-origin WebSocket handshakes", async () => {
   await using served = await serveMember({
     serveHttp: (_, response) => void response.end("own"),
     admitHttp: ({ headers }, response) => {
@@ -117,7 +117,7 @@ function send({ address }: ServedMember, bytes: string): net.Socket {
   return socket;
 }
 
-test("a handshake with a body is an ordinary request, and a reset within its body ends only the connection", async () => {
+test("a WebSocket handshake with a body is treated as plain HTTP, and the server survives a mid-body reset", async () => {
   await using served = await serveMember();
   for (const body of ["Content-Length: 10\r\n\r\n12345", "Transfer-Encoding: chunked\r\n\r\n5\r\n123"]) {
     const socket = send(served, HANDSHAKE + body);
@@ -126,19 +126,19 @@ test("a handshake with a body is an ordinary request, and a reset within its bod
   }
 });
 
-test("a handshake that is pipelined behind an unanswered request ends only the connection", async () => {
+test("a WebSocket handshake pipelined behind a pending request closes the connection without a crash", async () => {
   await using served = await serveMember({ serveHttp: () => undefined });
   assert.equal(await text(send(served, `GET /slow HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n${HANDSHAKE}\r\n`)), "");
 });
 
-test("a response for a WebSocket that the client has closed ends only the connection", async () => {
+test("the server survives sending a response on a WebSocket that the client has closed", async () => {
   await using served = await serveMember();
   const request = '{"create_request":{}}';
   const frames = `\x81${String.fromCharCode(0x80 | request.length)}\0\0\0\0${request}\x88\x80\0\0\0\0`;
   assert.match(await text(send(served, `${HANDSHAKE}\r\n${frames}`)), /^HTTP\/1.1 101 /);
 });
 
-test("a compressed WebSocket isn't offered, so no caller can make the member inflate messages", async () => {
+test("the server does not negotiate WebSocket compression (permessage-deflate)", async () => {
   await using served = await serveMember();
   const socket = send(served, `${HANDSHAKE}Sec-WebSocket-Extensions: permessage-deflate\r\n\r\n`);
   const answer = String(await once(socket, "data"));

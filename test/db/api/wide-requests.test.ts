@@ -48,7 +48,7 @@ const WIDE_MESSAGES = [
   ["copies of a name", "grpc.health.v1.Health/Check", repeated(0x0a, 0), TOO_WIDE],
 ] as const;
 
-test("gRPC: a wide request without a user is refused before it is decoded", async (t) => {
+test("gRPC: an unauthenticated request with thousands of fields is rejected before it is decoded", async (t) => {
   const { client, events, decoded } = await serve(t);
   for (const [what, path, message, refusal] of WIDE_MESSAGES)
     assert.deepEqual(await failureOf(client.raw(`/${path}`, message)), refusal, what);
@@ -81,7 +81,7 @@ const JSON_TRANSPORTS = {
 };
 
 for (const [transport, send] of Object.entries(JSON_TRANSPORTS)) {
-  test(`JSON over ${transport}: a wide request without a user is refused before it is decoded`, async (t) => {
+  test(`JSON over ${transport}: an unauthenticated request with thousands of fields is rejected before decoding`, async (t) => {
     const { address, decoded } = await serve(t);
     for (const [path, body, { details }] of WIDE_TEXTS) {
       if (transport === "WebSocket" && path !== "watch") continue; // WebSocket supports only streaming calls
@@ -91,7 +91,7 @@ for (const [transport, send] of Object.entries(JSON_TRANSPORTS)) {
   });
 }
 
-test("a wide request has the errors of a narrow one, in their order, and succeeds if it is valid", async (t) => {
+test("a request with thousands of fields is validated like any other request, and succeeds if it is valid", async (t) => {
   const { client, ann } = await serve(t);
   const get = { request: { case: "requestRange" as const, value: { key: bytes("app/a") } } };
   const tooMany = { success: Array(WIDTH).fill(get) };
@@ -107,7 +107,7 @@ test("a wide request has the errors of a narrow one, in their order, and succeed
   watch.cancel();
 });
 
-test("a long field is not a wide request, whatever it contains", async (t) => {
+test("the contents of a long string do not count towards the field limit for unauthenticated requests", async (t) => {
   const { client, address } = await serve(t);
   const request = { name: '",[{'.repeat(WIDTH), password: "x" };
   assert.match((await failureOf(client.call(Auth, "authenticate", request))).details, /authentication failed/);
@@ -115,13 +115,13 @@ test("a long field is not a wide request, whatever it contains", async (t) => {
   assert.match(await JSON_TRANSPORTS["HTTP/1.1"](url, JSON.stringify(request)), /authentication failed/);
 });
 
-test("without users, a wide request needs none", async () => {
+test("a request with thousands of fields needs no token while authentication is disabled", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   await assert.doesNotReject(client.raw("/etcdserverpb.Auth/AuthStatus", repeated(0x78, 0)));
 });
 
-test("other calls are answered while a stream works through a flood of small requests", async (t) => {
+test("other calls are served while a stream works through a flood of small requests", async (t) => {
   const { address, client, events } = await serve(t);
   const socket = new WebSocket(`ws://${address}/v3/watch`);
   await once(socket, "open");

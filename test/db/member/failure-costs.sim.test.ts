@@ -8,7 +8,7 @@ const ELECTION_TIMEOUT_MS = 1000;
 const HOUR_MS = 3_600_000;
 const CORRUPT = { name: "RpcError", message: "etcdserver: corrupt cluster" };
 
-const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
+const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("there is no leader");
 const followerOf = (run: SeedRun): string => run.members.find((name) => name !== leaderOf(run)) ?? assert.fail();
 
 /** A client that tries these members in this order. */
@@ -48,7 +48,7 @@ for (const [role, choose] of [
   });
 }
 
-scenario("a partitioned follower refuses writes and linearizable reads within two election timeouts", async (run) => {
+scenario("a partitioned follower rejects writes and linearizable reads within two election timeouts", async (run) => {
   const target = followerOf(run);
   const stranded = clientAt(run, target);
   const noLeader = { name: "RpcError", message: "etcdserver: no leader" };
@@ -65,7 +65,7 @@ scenario("a partitioned follower refuses writes and linearizable reads within tw
   }
 });
 
-scenario("under CORRUPT the other members serve reads and watches, and no lease begins or ends", async (run) => {
+scenario("during a CORRUPT alarm, healthy members serve reads and watches, and no lease expires", async (run) => {
   const [named, sound] = [run.cluster.member(followerOf(run)), run.cluster.member(leaderOf(run))];
   const [atNamed, client] = [clientAt(run, named.name), clientAt(run, sound.name)];
   const lease = await client.grantLease(3);
@@ -73,7 +73,7 @@ scenario("under CORRUPT the other members serve reads and watches, and no lease 
   await client.put("timed", "v", { ttlSeconds: 3 });
   const lock = await client.lock("name", { ttlSeconds: 3 });
   const alarm = { memberId: named.id, type: "corrupt" } as const;
-  await (sound.running ?? assert.fail("the leader doesn't run")).alarms.activate(alarm, "cluster");
+  await (sound.running ?? assert.fail("the leader is not running")).alarms.activate(alarm, "cluster");
 
   const writes = [client.put("k", "v"), client.delete("leased"), client.grantLease(60), client.revokeLease(lease)];
   await Promise.all([...writes, atNamed.get("leased")].map((call) => assert.rejects(call, CORRUPT)));
@@ -84,7 +84,7 @@ scenario("under CORRUPT the other members serve reads and watches, and no lease 
   assert.equal((await watcher[Symbol.asyncIterator]().next()).value?.events[0]?.kv.text, "v");
 });
 
-scenario("wall clocks that are set ahead while all members are down end no lock and no lease", async (run, client) => {
+scenario("locks and leases survive a forward wall clock jump while all members are down", async (run, client) => {
   const lock = await client.lock("name", { ttlSeconds: 30 });
   await client.put("leased", "v", { lease: await client.grantLease(30) });
   await client.put("timed", "v", { ttlSeconds: 30 });
@@ -92,7 +92,7 @@ scenario("wall clocks that are set ahead while all members are down end no lock 
   for (const target of run.members) run.inflict({ kind: "crash", target, ms: 2000 });
   for (const target of run.members) run.inflict({ kind: "clock", target, ms: HOUR_MS });
   await run.sleep(10_000);
-  assert.equal(await client.getKey("timed"), undefined, "the documented limit is gone: correct the page");
+  assert.equal(await client.getKey("timed"), undefined, "the TTL key survived: update the documented limitation");
   assert.equal((await client.getKey("leased"))?.text, "v");
   assert.deepEqual([(await client.lockHolder("name"))?.revision, lock.lost.aborted], [lock.revision, false]);
 });

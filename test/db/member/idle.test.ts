@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { eventually } from "../../support/eventually.ts";
 import { memberInMemory } from "../../support/memory-host.ts";
 
-test("the timer for the timeouts of requests stops when none is pending, and starts again", async (t) => {
+test("the request timeout timer runs only while requests are pending", async (t) => {
   await using hosted = await memberInMemory();
   const { member, clock } = hosted;
   const timers = { started: 0, cancelled: 0 };
@@ -22,7 +22,7 @@ test("the timer for the timeouts of requests stops when none is pending, and sta
   const write = () => member.execute({ type: "lease-revoke", id: 1n });
   // The timer may still be running for the member's own startup requests.
   await eventually("a request starts a timer", () => timers.started > 0 || write().then(() => false));
-  await eventually("it stops", () => timers.cancelled === timers.started);
+  await eventually("the timer stops", () => timers.cancelled === timers.started);
   const { started } = timers;
   await Promise.all([write(), write()]);
   assert.equal(timers.started, started + 1);

@@ -10,7 +10,7 @@ import { scenario } from "./scenario.ts";
 
 const HOUR_MS = 3_600_000;
 
-const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
+const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("there is no leader");
 const lastIndexOf = (run: SeedRun): number => run.cluster.member(leaderOf(run)).running?.replica.lastIndex ?? 0;
 const leaseOf = async (client: Client, key: string) => (await client.getKey(key))?.lease ?? assert.fail(`no ${key}`);
 
@@ -20,13 +20,13 @@ async function putTimed(run: SeedRun, client: Client, ttlSeconds: number): Promi
   await client.put("timed", "", { ttlSeconds });
   return async () => {
     await run.sleep(deadlineMs - 50 - run.nowMs);
-    assert.ok(await client.getKey("timed"), "the key has ended early");
+    assert.ok(await client.getKey("timed"), "the key expired early");
     await run.sleep(550);
     assert.equal(await client.getKey("timed"), undefined);
   };
 }
 
-scenario("put, update, transaction and once are one entry each, and a key keeps its lease", async (run, client) => {
+scenario("each kind of write with a TTL takes one log entry and reuses the key's lease", async (run, client) => {
   const before = lastIndexOf(run);
   await client.put("timed", "", { ttlSeconds: 2 });
   const lease = await leaseOf(client, "timed");
@@ -39,7 +39,7 @@ scenario("put, update, transaction and once are one entry each, and a key keeps 
   await expires();
 });
 
-scenario("a TTL runs through a rolling restart of members whose clocks are hours apart", async (run, client) => {
+scenario("a key expires on time across a rolling restart with hours of clock skew", async (run, client) => {
   const expires = await putTimed(run, client, 15);
   run.inflict({ kind: "clock", target: "m1", ms: HOUR_MS });
   run.inflict({ kind: "clock", target: "m2", ms: -HOUR_MS });
@@ -54,7 +54,7 @@ scenario("a TTL runs through a rolling restart of members whose clocks are hours
   await expires();
 });
 
-scenario("a put that is committed only after a failover delays the expiry of no other key", async (run, client) => {
+scenario("a TTL put that commits after a failover does not delay the expiry of other keys", async (run, client) => {
   const expires = await putTimed(run, client, 15);
   await run.sleep(1000);
   const leader = leaderOf(run);
@@ -84,7 +84,7 @@ scenario("after a crash of all members, overdue keys are gone before any request
   await expires();
 });
 
-scenario("a restarted follower serves although nothing is written", async (run, client) => {
+scenario("a restarted follower serves reads of TTL keys even if the cluster is idle", async (run, client) => {
   await client.put("timed", "", { ttlSeconds: 3600 });
   const follower = run.cluster.member(run.members.find((name) => name !== leaderOf(run)) ?? "");
   await run.sleep(1000);
@@ -94,7 +94,7 @@ scenario("a restarted follower serves although nothing is written", async (run, 
   assert.ok(await run.client({ endpoints: [follower.endpoint] }).getKey("timed"));
 });
 
-scenario("a store keeps the cluster's time after its last key has expired", async (run, client) => {
+scenario("the TTL clock survives a restart after the last TTL key has expired", async (run, client) => {
   await (await putTimed(run, client, 5))();
   const member = run.cluster.member("m1");
   await member.stop();
@@ -103,7 +103,7 @@ scenario("a store keeps the cluster's time after its last key has expired", asyn
   assert.ok(wholeReplica(member.running).watchable.store.keyLeases.latestTimeMs > 5000);
 });
 
-scenario("the lease of a deleted key ends a minute later, unless another key takes it", async (run, client) => {
+scenario("the lease of a deleted TTL key is revoked after a minute unless it is reused", async (run, client) => {
   for (const key of ["a", "b"]) await client.put(key, "", { ttlSeconds: 65 });
   const moved = await leaseOf(client, "b");
   await client.delete("a", { rangeEnd: "c" });
@@ -116,7 +116,7 @@ scenario("the lease of a deleted key ends a minute later, unless another key tak
   assert.deepEqual([await client.leases(), await client.getKey("c")], [[], undefined]);
 });
 
-scenario("a renewed lease is an ordinary one, which no downtime ends", async (run, client) => {
+scenario("renewing a TTL key's lease makes it an ordinary lease, which survives downtime", async (run, client) => {
   await client.put("kept", "", { ttlSeconds: 5 });
   const lease = await leaseOf(client, "kept");
   assert.equal((await renewLease(client.connection, lease, { timeoutMs: 1000 })).TTL, 5n);
@@ -127,7 +127,7 @@ scenario("a renewed lease is an ordinary one, which no downtime ends", async (ru
   assert.notEqual(await leaseOf(client, "kept"), lease);
 });
 
-scenario("an occasional lock or leadership is two entries, with any TTL", async (run, client) => {
+scenario("an uncontended lock or election takes two log entries, regardless of its TTL", async (run, client) => {
   const before = lastIndexOf(run);
   for (const ttlSeconds of [1, 60, 3600]) {
     await client.lock("job", { ttlSeconds }, () => undefined);
@@ -138,7 +138,7 @@ scenario("an occasional lock or leadership is two entries, with any TTL", async 
   assert.deepEqual([lastIndexOf(run) - before, await client.leases()], [18, []]);
 });
 
-scenario("a TTL of 1 s lasts 1 s, and a renewal raises it to the minimum of leases", async (run, client) => {
+scenario("a key TTL of 1 s is honoured, but a renewal raises it to the minimum lease TTL", async (run, client) => {
   await (await putTimed(run, client, 1))();
   await client.put("kept", "", { ttlSeconds: 1 });
   assert.equal((await renewLease(client.connection, await leaseOf(client, "kept"), { timeoutMs: 1000 })).TTL, 2n);
@@ -146,7 +146,7 @@ scenario("a TTL of 1 s lasts 1 s, and a renewal raises it to the minimum of leas
   assert.ok(await client.getKey("kept"));
 });
 
-scenario("with prevKv a key gets a new lease, and the previous one stays for a minute", async (run, client) => {
+scenario("a TTL put with prevKv grants a new lease and keeps the old lease for a minute", async (run, client) => {
   await client.put("timed", "", { ttlSeconds: 600 });
   const { prevKv } = await client.put("timed", "", { ttlSeconds: 600, prevKv: true });
   await run.sleep(59_000);
@@ -157,7 +157,7 @@ scenario("with prevKv a key gets a new lease, and the previous one stays for a m
 });
 
 scenario(
-  "the key of a once with a signal is one entry, and expires while all members are down",
+  "once() with a signal takes one log entry, and its key expires while all members are down",
   async (run, client) => {
     const before = lastIndexOf(run);
     const options = { keepSeconds: 8, signal: new AbortController().signal };

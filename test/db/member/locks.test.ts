@@ -15,7 +15,7 @@ async function enqueue(run: SeedRun): Promise<{ state: string; readonly giveUp: 
   return waiter;
 }
 
-scenario("a waiter doesn't get the lock when only one of the contenders before it has left", async (run, client) => {
+scenario("a lock waiter keeps waiting for the holder when the waiter ahead of it cancels", async (run, client) => {
   const lock = await client.lock("job");
   const [second, third] = [await enqueue(run), await enqueue(run)];
   second.giveUp();
@@ -38,7 +38,7 @@ scenario("a waiter whose key was deleted doesn't get the lock", async (run, clie
   assert.match(waiter.state, /the lease ended while waiting/);
 });
 
-scenario("a holder notices a deletion of its key from before its watch began", async (run, client) => {
+scenario("a lock holder detects that its key was deleted before its watch started", async (run, client) => {
   const lock = await client.lock("job");
   const heal = run.network.cut((from) => from === "test");
   run.app("operator", ({ client }) => client.delete(lock.key));
@@ -66,7 +66,7 @@ function delayFirstWrite(client: Client, run: SeedRun, isRepeated: boolean): () 
   return () => arrive();
 }
 
-scenario("a copy of a contender's put that arrives within a minute is refused", async (run, other) => {
+scenario("a duplicate lock request that arrives up to a minute late is rejected", async (run, other) => {
   const copies: (() => Promise<unknown>)[] = [];
   for (const end of ["release", "cancellation", "close"]) {
     const [client, cancel] = [run.client(), new AbortController()];
@@ -84,7 +84,7 @@ scenario("a copy of a contender's put that arrives within a minute is refused", 
   assert.deepEqual([(await other.get("", { prefix: true })).count, await other.leases()], [0, []]);
 });
 
-scenario("a copy that arrives after its bar has gone blocks the lock for one TTL", async (run, client) => {
+scenario("a duplicate lock request that is over a minute late blocks the lock for one TTL", async (run, client) => {
   const lockInDoubt = async (): Promise<() => Promise<unknown>> => {
     const arrive = delayFirstWrite(client, run, true);
     await client.lock("job", { ttlSeconds: 5 }, () => undefined);
@@ -100,7 +100,7 @@ scenario("a copy that arrives after its bar has gone blocks the lock for one TTL
 });
 
 scenario(
-  "a repeated put succeeds if its first attempt has granted the lease, and its key is gone",
+  "a retried lock request succeeds if the first attempt granted the lease and its key was then deleted",
   async (run, other) => {
     const client = run.client();
     const request = client.connection.request.bind(client.connection);
@@ -124,7 +124,7 @@ scenario("the lock of a closed client is free after its TTL", async (run, client
   assert.equal(await client.lockHolder("job"), undefined);
 });
 
-scenario("a lock with a short TTL has the cluster's minimum, also as its holder counts", async (run, client) => {
+scenario("a lock holder uses the cluster's minimum TTL if it requested a shorter TTL", async (run, client) => {
   const lock = await client.lock("job", { ttlSeconds: 0.5 });
   run.network.cut((from) => from === "test");
   await run.sleep(1800);
@@ -133,7 +133,7 @@ scenario("a lock with a short TTL has the cluster's minimum, also as its holder 
   assert.equal(lock.lost.aborted, true);
 });
 
-scenario("the time of a lease counts from the request to renew it, not from a late answer", async (run, client) => {
+scenario("the client counts a lease's TTL from the renewal request, not from the response", async (run, client) => {
   await client.leases();
   const beganMs = run.nowMs;
   const sleepUntil = (ms: number) => run.sleep(beganMs + ms - run.nowMs);
@@ -150,7 +150,7 @@ scenario("the time of a lease counts from the request to renew it, not from a la
   assert.equal(lease.lost.aborted, true);
 });
 
-scenario("a lease that the program has closed expires after its TTL", async (run, client) => {
+scenario("a lease that the application has closed expires after its TTL", async (run, client) => {
   const [closed, kept] = [await client.lease(3), await client.lease(3)];
   closed.close();
   await run.sleep(5000);

@@ -8,7 +8,7 @@ import { MemoryCluster } from "../../support/memory-host.ts";
 import { wholeReplica } from "../../support/whole-replica.ts";
 
 const memberOf = ({ run }: Stage, name = "m1"): ReplicatedMember =>
-  run.cluster.member(name).running ?? assert.fail(`${name} doesn't run`);
+  run.cluster.member(name).running ?? assert.fail(`${name} is not running`);
 
 /** The number of read-index rounds that a member asks for during `act`. */
 async function roundsOf(member: ReplicatedMember, act: () => Promise<unknown>): Promise<number> {
@@ -23,7 +23,7 @@ async function roundsOf(member: ReplicatedMember, act: () => Promise<unknown>): 
   return rounds;
 }
 
-testOnStage("a lone voter's get needs no round, also beside a learner", async (stage) => {
+testOnStage("a single voter serves a linearizable read without ReadIndex, even with a learner", async (stage) => {
   const { other: client, run } = stage;
   await client.cluster.add([run.cluster.peerUrlOf("m2")], { isLearner: true });
   await client.put("k", "v");
@@ -31,9 +31,9 @@ testOnStage("a lone voter's get needs no round, also beside a learner", async (s
 });
 
 testOnStage(
-  "a leader of three needs a round",
+  "the leader of three voters uses ReadIndex for a linearizable read",
   async (stage) => {
-    const leader = stage.run.leader ?? assert.fail("no member leads");
+    const leader = stage.run.leader ?? assert.fail("there is no leader");
     const { client } = stage.program({ endpoints: [`${leader}:2379`] });
     await client.put("k", "v");
     assert.equal(await roundsOf(memberOf(stage, leader), () => client.get("k")), 1);
@@ -42,7 +42,7 @@ testOnStage(
 );
 
 testOnStage(
-  "after a crash, a lone voter isn't current before its writes are back and overdue keys gone",
+  "after a crash, a single voter skips ReadIndex only once it has replayed its log and expired overdue keys",
   async (stage) => {
     const { other: client, run } = stage;
     await client.put("overdue", "", { ttlSeconds: 2 });
@@ -59,7 +59,7 @@ testOnStage(
   },
 );
 
-test("a lone voter that has failed serves no linearizable read", async (t) => {
+test("a single voter rejects linearizable reads after a fatal error", async (t) => {
   const cluster = await MemoryCluster.start({ size: 1 });
   const { member } = cluster.at(0);
   await member.linearize();

@@ -23,7 +23,7 @@ test("each member publishes its name and client URLs before it is ready", async 
 });
 
 for (const change of ["members", "users"]) {
-  test(`a new cluster accepts a change of ${change} as soon as it answers a read`, async () => {
+  test(`a new cluster accepts a change of ${change} as soon as it serves a read`, async () => {
     await using cluster = MemoryCluster.create({ size: 1 });
     void cluster.at(0).start();
     const { member } = cluster.at(0);
@@ -39,7 +39,7 @@ for (const change of ["members", "users"]) {
   });
 }
 
-test("writes above the quota are refused once the alarm is raised, and share one alarm", async () => {
+test("concurrent writes over the quota raise one NOSPACE alarm before they are rejected", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { quotaBytes: 10_000 } });
   const { member } = cluster.at(1);
   await member.linearize();
@@ -56,7 +56,7 @@ test("writes above the quota are refused once the alarm is raised, and share one
   await put();
 });
 
-test("a write above the quota is certainly refused, also if the alarm can't be raised", async () => {
+test("a write over the quota fails with a definite error even if the alarm cannot be raised", async () => {
   await using cluster = await MemoryCluster.start({ size: 1, config: { quotaBytes: 10_000 } });
   const refused = assert.rejects(cluster.at(0).member.execute(LARGE_PUT), /database space exceeded/);
   cluster.at(0).member.stop();
@@ -86,7 +86,7 @@ test("a leader that stops transfers its leadership first, and leaves no timer", 
   assert.equal(first.clock.pendingTimers, 0);
 });
 
-test("a member that joins serves nothing until it has caught up, and remembers that it has", async () => {
+test("a joining member is marked as catching up until its first catch-up, but not after a later restart", async () => {
   await using cluster = await MemoryCluster.start({ size: 1 });
   await using client = clientOf(cluster);
   await client.put("a", "1");
@@ -112,7 +112,7 @@ test("a member that stops before it has caught up leaves no timer", async () => 
   assert.equal(joining.clock.pendingTimers, 0);
 });
 
-test("a removed member stops, and records it", async () => {
+test("a removed member stops and cannot be restarted", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { strictReconfigCheck: false } });
   const [leader, removed] = [cluster.at(0), cluster.at(2)];
   await leader.member.cluster.remove(removed.id, "cluster");
@@ -120,7 +120,7 @@ test("a removed member stops, and records it", async () => {
   assert.throws(() => removed.start(), /was removed/);
 });
 
-test("a learner believes a peer's report of its removal only when its leader's connection is gone", async (t) => {
+test("a learner ignores a peer's report of its removal while it is still connected to the leader", async (t) => {
   await using cluster = await MemoryCluster.start({ size: 1 });
   const learner = await cluster.add({ isLearner: true });
   await learner.start();
@@ -135,7 +135,7 @@ test("a learner believes a peer's report of its removal only when its leader's c
   assert.equal(await runsAfterReport(), false);
 });
 
-test("a leader that is cut off proposes nothing for a newcomer", async (t) => {
+test("a partitioned leader rejects a join request without proposing a membership change", async (t) => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
   const leader = cluster.at(0);
   await leader.isolate();
@@ -150,7 +150,7 @@ test("a leader that is cut off proposes nothing for a newcomer", async (t) => {
   assert.deepEqual([(await outcome).type, mock.callCount()], ["refused", 0]);
 });
 
-test("a read isn't confirmed by the round of heartbeats that left before it began", async () => {
+test("a linearizable read is not confirmed by heartbeats that were sent before the read started", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
   const leader = cluster.at(0);
   const { member, clock } = leader;
@@ -163,7 +163,7 @@ test("a read isn't confirmed by the round of heartbeats that left before it bega
   await later;
 });
 
-test("requests time out by the host's clock", async () => {
+test("request timeouts use the host's clock", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
   const follower = cluster.at(1);
   await follower.isolate();
@@ -174,7 +174,7 @@ test("requests time out by the host's clock", async () => {
   await Promise.all([read, write]);
 });
 
-test("a member whose data differs from the majority's gets the alarm CORRUPT", async () => {
+test("the corruption check raises a CORRUPT alarm for a member whose data differs from the majority's", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { corruptCheckMs: 20 } });
   const [{ member: leader }, corrupt] = [cluster.at(0), cluster.at(2)];
   const put = { type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } } as const;

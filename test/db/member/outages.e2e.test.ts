@@ -54,7 +54,7 @@ function filterAppends(t: TestContext, { listener }: HostedMember, change: (appe
 
 type Append = Extract<PeerMessage, { type: "AppendEntries" }>;
 
-test("a member with a full disk and peers sends clients elsewhere", async (t) => {
+test("in a multi-member cluster, a member with a full disk makes its clients fail over", async (t) => {
   const address = await serveReadOnly(t, [1n, 2n, 3n]);
   using client = new TestClient(address);
   await assert.rejects(client.call(KV, "put", { key }, AS_GO_CLIENT), RETRIED_BY_GO_CLIENT);
@@ -70,7 +70,7 @@ test("a member with a full disk and peers sends clients elsewhere", async (t) =>
   assert.equal((await roaming.put("a", "1")).header.memberId, healthy.id);
 });
 
-test("a member with a full disk serves serializable reads, and tells a client without another endpoint why", async (t) => {
+test("a member with a full disk serves serializable reads, and reports the full disk in its errors", async (t) => {
   const address = await serveReadOnly(t, [1n, 2n, 3n]);
   using client = new TestClient(address);
   const range = { key, serializable: true };
@@ -90,7 +90,7 @@ test("a single-member cluster with a full disk rejects writes with a final error
   await assert.rejects(client.call(KV, "put", { key }, AS_GO_CLIENT), { code: 8, details: DISK_FULL });
 });
 
-test("a follower that receives no entries ends its streams, logs the fix, and recovers when they arrive", async (t) => {
+test("a follower that stops receiving entries closes its streams, logs advice, and later recovers", async (t) => {
   await using cluster = await MemoryCluster.start({ size: 3 });
   const [leader, follower] = [cluster.at(0), cluster.at(2)];
   using client = new TestClient(await follower.listen());

@@ -19,7 +19,7 @@ async function linearizeAmong(ids: readonly bigint[]): Promise<void> {
   await running.member.linearize().finally(() => running.stop());
 }
 
-test("a read-only member serves linearizable reads only if no other member has a vote", async () => {
+test("a read-only member serves linearizable reads only if it is the only voter", async () => {
   await linearizeAmong([1n]);
   await assert.rejects(linearizeAmong([1n, 2n, 3n]), {
     code: "unavailable",

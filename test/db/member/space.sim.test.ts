@@ -37,7 +37,7 @@ async function settle(member: ReplicatedMember): Promise<void> {
 }
 
 function isWritable({ member }: HostedMember): Promise<boolean> {
-  return eventually("the alarm has ended", () => member.alarms.list().length === 0);
+  return eventually("the alarm is cleared", () => member.alarms.list().length === 0);
 }
 
 async function restart(hosted: HostedMember): Promise<void> {
@@ -54,7 +54,7 @@ test("fast writers of large values on every member never see NOSPACE", async () 
   for (const { logged } of cluster.members) assert.doesNotMatch(logged.join("\n"), /NOSPACE/);
 });
 
-test("a steady writer keeps the newest history, and at least a third of the quota of it", async () => {
+test("compaction under pressure retains at least a third of the quota as recent history", async () => {
   await using hosted = await memberInMemory({ config: UNDER_PRESSURE });
   const { store } = hosted.member.watchable;
   for (let count = 1; count <= 300; count++) {
@@ -64,7 +64,7 @@ test("a steady writer keeps the newest history, and at least a third of the quot
   }
 });
 
-test("history that fills the memory is compacted, too", async () => {
+test("compaction under pressure also runs when history approaches the memory limit", async () => {
   const memory = { storeBytes: 20_000, writeBytes: 1_000_000 };
   await using hosted = await memberInMemory({ config: { compactionUnderPressure: "on", memory } });
   for (let round = 0; round < 20; round++)
@@ -72,7 +72,7 @@ test("history that fills the memory is compacted, too", async () => {
   assert.doesNotMatch(hosted.logged.join("\n"), /NOSPACE/);
 });
 
-test("live keys fill the quota without a compaction, and a deletion alone ends the alarm", async () => {
+test("live keys that fill the quota trigger no compaction, and deleting some clears the NOSPACE alarm", async () => {
   await using hosted = await memberInMemory({ config: UNDER_PRESSURE });
   const { member } = hosted;
   await fill(member, (at) => `k${at}`);
@@ -83,7 +83,7 @@ test("live keys fill the quota without a compaction, and a deletion alone ends t
   await put(member, "k1");
 });
 
-test("opening a full store drops nothing; a write then makes room, also under an alarm of an earlier release", async () => {
+test("enabling compaction under pressure on a full store clears NOSPACE, and compacts only on the next write", async () => {
   const config: Settings = { quotaBytes: QUOTA_BYTES };
   await using hosted = await memberInMemory({ config });
   await fill(hosted.member, () => "a");
@@ -98,7 +98,7 @@ test("opening a full store drops nothing; a write then makes room, also under an
   await put(hosted.member, "a");
 });
 
-test("a member's alarm stays while it is full, also over a restart, and ends with a compaction", async () => {
+test("a full member's NOSPACE alarm survives a restart and is cleared after a compaction", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: AUTO });
   const follower = cluster.at(1);
   await fill(follower.member, () => "a");
@@ -112,7 +112,7 @@ test("a member's alarm stays while it is full, also over a restart, and ends wit
   await put(cluster.at(0).member, "a");
 });
 
-test("the alarm of a member that was removed ends when the others have room", async () => {
+test("a removed member's NOSPACE alarm is cleared if the remaining members have free space", async () => {
   await using cluster = await MemoryCluster.start({ size: 3, config: { ...AUTO, strictReconfigCheck: false } });
   const [leader, follower] = [cluster.at(0), cluster.at(1)];
   await fill(follower.member, () => "a");
@@ -125,7 +125,7 @@ test("the alarm of a member that was removed ends when the others have room", as
 });
 
 for (const isFull of [false, true]) {
-  test(`an operator's alarm on ${isFull ? "a full" : "an empty"} store stays`, async () => {
+  test(`a manual NOSPACE alarm on ${isFull ? "a full" : "an empty"} store is not cleared automatically`, async () => {
     await using hosted = await memberInMemory({ config: AUTO });
     if (isFull) await fill(hosted.member, () => "a");
     await hosted.member.alarms.activate({ memberId: hosted.id, type: "nospace" }, undefined);
@@ -136,7 +136,7 @@ for (const isFull of [false, true]) {
   });
 }
 
-test("by default the alarm stays, as in etcd", async () => {
+test("by default, a compaction does not clear the NOSPACE alarm, as in etcd", async () => {
   await using hosted = await memberInMemory({ config: { quotaBytes: QUOTA_BYTES } });
   await fill(hosted.member, () => "a");
   await compact(hosted.member);

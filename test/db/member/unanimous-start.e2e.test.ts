@@ -30,13 +30,13 @@ async function restart(initialClusterState: "auto" | "new", count: number) {
   return result;
 }
 
-test("under auto, a restarted majority waits ten election timeouts for the third member, and says so", async () => {
+test("with --initial-cluster-state=auto, a restarted majority waits ten election timeouts for the third member", async () => {
   const { ms, log } = await restart("auto", 2);
   assert.ok(ms >= 10_000 && ms < 15_000, `${ms} ms`);
   assert.match(log, /delays the election for up to 10 s after its start: no answer from \w+, whose log may be newer/);
 });
 
-test("it doesn't wait if all members start, or without auto", async () => {
+test("the first election is not delayed if all members restart, or with --initial-cluster-state=new", async () => {
   for (const { ms, log } of [await restart("auto", 3), await restart("new", 2)]) {
     assert.ok(ms < 5000, `${ms} ms`);
     assert.doesNotMatch(log, /delays the election/);

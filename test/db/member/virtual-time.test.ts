@@ -14,7 +14,7 @@ async function historyOf(seed: number): Promise<readonly TraceEvent[]> {
   const { failure } = await runSeed({ seed, trace: (event) => history.push(event) }, async (run) => {
     const client = run.client();
     const add = () => client.cluster.add([run.cluster.peerUrlOf("m4")], { isLearner: true });
-    await assert.rejects(add(), /unhealthy cluster/, "the leader is younger than 5 s");
+    await assert.rejects(add(), /unhealthy cluster/, "the leader was elected less than 5 s ago");
     await run.sleep(5000);
     await add();
     const leader = run.leader ?? assert.fail("no leader");
@@ -24,7 +24,7 @@ async function historyOf(seed: number): Promise<readonly TraceEvent[]> {
   return history;
 }
 
-test("a cluster on virtual time depends on its seed alone", async () => {
+test("a cluster in virtual time is deterministic for a given seed", async () => {
   const history = await historyOf(1);
   assert.ok(history.some((event) => event.type === "replica-output" && event.text.includes("transferred leadership")));
   assert.deepEqual(await historyOf(1), history);

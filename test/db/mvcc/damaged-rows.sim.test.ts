@@ -33,7 +33,7 @@ function storeOf(rows: readonly (readonly [Table, Row])[]): Store {
   return new Store(engine);
 }
 
-test("a store reopens with its rows; with any bit changed or a row missing, it is refused", () => {
+test("a store fails to open if any row is missing or has a flipped bit", () => {
   const rows = livedRows();
   const again = storeOf(rows);
   again.apply({ type: "put", request: { key: Buffer.from("more"), value: Buffer.from("1") } });

@@ -26,7 +26,7 @@ function rows(reader: Pick<Engine, "range">, bounds: { from?: string; to?: strin
 
 export function describeEngine(name: string, open: () => EngineUnderTest | Promise<EngineUnderTest>): void {
   describe(name, () => {
-    test("rows come in the order of their bytes, within the bounds", async () => {
+    test("range returns the rows within the bounds in byte order", async () => {
       const { engine } = await open();
       engine.commit([put("b", "2"), put("a\xff", "1"), put("\xff", "4"), put("a", "0"), put("b\0", "3")]);
       assert.deepEqual(rows(engine), ["a=0", "a\xff=1", "b=2", "b\0=3", "\xff=4"]);
@@ -34,7 +34,7 @@ export function describeEngine(name: string, open: () => EngineUnderTest | Promi
       assert.deepEqual(rows(engine, { from: "c" }), ["\xff=4"]);
     });
 
-    test("a commit applies its writes in their order, and tables do not mix", async () => {
+    test("a commit applies its writes in order, and tables are independent", async () => {
       const { engine } = await open();
       engine.commit([put("a", "1"), put("a", "2"), put("b", "1"), remove("b"), remove("absent")]);
       engine.commit([{ table: "meta", key: bytes("a"), value: bytes("other") }]);
@@ -43,14 +43,14 @@ export function describeEngine(name: string, open: () => EngineUnderTest | Promi
       assert.equal(Buffer.from(engine.get("meta", bytes("a")) ?? []).toString(), "other");
     });
 
-    test("empty values and keys of 64 bytes are kept", async () => {
+    test("the engine stores empty values, large values and 64-byte keys", async () => {
       const { engine } = await open();
       engine.commit([put("k".repeat(64), ""), put("x", "y".repeat(2_000_000))]);
       assert.equal(engine.get("key", bytes("k".repeat(64)))?.length, 0);
       assert.equal(engine.get("key", bytes("x"))?.length, 2_000_000);
     });
 
-    test("a view stays as it was", async () => {
+    test("an engine view is not affected by later commits", async () => {
       const { engine } = await open();
       engine.commit([put("a", "1"), put("b", "1")]);
       const view = engine.view();

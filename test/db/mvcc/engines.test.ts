@@ -9,7 +9,7 @@ describeEngine("memory engine", () => {
   return { engine, flush: () => engine.flush(), crash: () => engine.crash() };
 });
 
-test("after a crash a store is where some commit left it, not before the last flush, with that commit's index of the log", () => {
+test("after a crash, a store recovers the last flushed commit or a later commit, with its applied index", () => {
   for (const survivors of [0, 1, 2]) {
     const engine = new MemoryEngine();
     const store = new Store(engine);
@@ -24,7 +24,7 @@ test("after a crash a store is where some commit left it, not before the last fl
   }
 });
 
-test("what was applied and not committed is gone after a crash", () => {
+test("a crash discards writes that the store applied but did not commit", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   store.apply({ type: "put", request: { key: Buffer.from("k"), value: Buffer.from("v") } });

@@ -21,7 +21,7 @@ const compact = (store: Store, revision: number): Applied["result"] =>
 const putOp = (key: string): RequestOp => ({ type: "put", request: { key: bytes(key), value: bytes("") } });
 const newStore = (): Store => new Store(new MemoryEngine());
 
-test("a store begins at revision 1; what changes nothing does not raise it", () => {
+test("a store starts at revision 1, and a no-op deletion does not increase the revision", () => {
   const store = newStore();
   assert.equal(store.revision, 1);
   erase(store, "absent");
@@ -42,7 +42,7 @@ test("a deleted key starts again with version 1", () => {
   );
 });
 
-test("compaction: not twice, not to 0, not to the future; reads at it are allowed, below it not", () => {
+test("compaction rejects repeated, zero and future revisions, and reads below the compacted revision fail", () => {
   const store = newStore();
   for (let count = 0; count < 4; count++) put(store, "a", String(count));
   assert.deepEqual(compact(store, 0), { refused: "compacted" });
@@ -54,7 +54,7 @@ test("compaction: not twice, not to 0, not to the future; reads at it are allowe
   assert.deepEqual(store.range({ key: bytes("a"), revision: 6 }), { refused: "future-revision" });
 });
 
-test("a watcher from the compacted revision still sees the deletion at it; one from below gets 'compacted'", () => {
+test("a watcher at the compacted revision sees that revision's deletion; an earlier watcher gets 'compacted'", () => {
   const store = newStore();
   put(store, "a");
   erase(store, "a");
@@ -72,7 +72,7 @@ test("a watcher from the compacted revision still sees the deletion at it; one f
   ]);
 });
 
-test("a comparison of a range holds only if it does for every key", () => {
+test("a Txn comparison over a range succeeds only if it holds for every key", () => {
   for (const odd of ["a", "b", "c", "none"]) {
     const store = newStore();
     for (const key of ["a", "b", "c"]) put(store, key, key === odd ? "odd" : "even");
@@ -95,7 +95,7 @@ test("cancelling a watcher drops its queued events, but not those of the stream'
   );
 });
 
-test("revoking a lease deletes its keys in one revision, sorted", () => {
+test("revoking a lease deletes its keys in one revision, in key order", () => {
   const store = newStore();
   store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 10 });
   for (const key of ["c", "a", "b"]) {
@@ -112,7 +112,7 @@ test("revoking a lease deletes its keys in one revision, sorted", () => {
   );
 });
 
-test("at most 128 operations, of which a nested transaction has what its parent left; no key changed twice", () => {
+test("checkTxn enforces the 128-operation limit across nesting levels and rejects duplicate keys", () => {
   const txn = (...success: RequestOp[]) => ({ compare: [], success, failure: [] });
   const puts = (count: number): RequestOp[] => Array.from({ length: count }, (_, at) => putOp(`k${at}`));
   const erased: RequestOp = { type: "delete-range", request: { key: bytes("a"), rangeEnd: bytes("c") } };
@@ -126,7 +126,7 @@ test("at most 128 operations, of which a nested transaction has what its parent 
   assert.equal(checkTxn({ compare: [], success: [putOp("a")], failure: [putOp("a")] }), undefined);
 });
 
-test("a progress response comes only when everything before it was delivered; a future start is silent until then", () => {
+test("a watch progress response follows all earlier events, and is withheld while a watcher is catching up", () => {
   const watchable = new WatchableStore(newStore());
   const stream = watchable.openStream();
   stream.watch({ key: bytes("a"), startRevision: 3 });
@@ -141,7 +141,7 @@ test("a progress response comes only when everything before it was delivered; a 
   assert.equal(stream.progress(), false);
 });
 
-test("a snapshot that is damaged, cut off or foreign is refused", () => {
+test("SnapshotLoader rejects corrupt, truncated and unrecognized input", () => {
   const store = newStore();
   put(store, "a", "value");
   store.commit(1);

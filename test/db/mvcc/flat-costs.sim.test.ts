@@ -56,7 +56,7 @@ test("ranges, counts, comparisons and deletions skip deleted keys, also after a 
   }
 });
 
-test("the last key of a range costs as much as the first", (t) => {
+test("reading the last key of a range costs no more than reading the first key", (t) => {
   const store = filled();
   const counter = countVisits(t);
   const [first = 0, last = 0] = (["ascend", "descend"] as const).map((sortOrder) => {
@@ -85,7 +85,7 @@ test("a descending range of many chunks is the reverse of the ascending one, als
 });
 
 for (const isPinned of [true, false]) {
-  test(`a paged list is linear under writes, ${isPinned ? "at one revision" : "at the newest revision"}`, (t) => {
+  test(`a paginated list has linear cost during writes, ${isPinned ? "at one revision" : "at the newest revision"}`, (t) => {
     const store = filled();
     const revision = isPinned ? store.revision : 0;
     for (let at = 0; at < KEYS; at += 10) put(store, keyOf(at, "+"));
@@ -104,7 +104,7 @@ for (const isPinned of [true, false]) {
   });
 }
 
-test("a list of keys reads only the records of versions that were overwritten since", (t) => {
+test("a keysOnly range reads records only for keys that were overwritten after the requested revision", (t) => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 60 });
@@ -118,7 +118,7 @@ test("a list of keys reads only the records of versions that were overwritten si
   assert.equal(reads.mock.callCount(), 1);
 });
 
-test("a range over many keys, or a page of it, leaves the cache to other reads", (t) => {
+test("a large or paginated range does not evict or populate the record cache", (t) => {
   const engine = new MemoryEngine();
   const store = filled(engine);
   for (let at = KEYS; at < 5 * KEYS; at++) put(store, keyOf(at));
@@ -133,7 +133,7 @@ test("a range over many keys, or a page of it, leaves the cache to other reads",
   assert.equal(reads.mock.callCount(), 1);
 });
 
-test("a compaction reads no large value, also after a restart, and keeps the totals right", (t) => {
+test("compaction updates the store's size and checksum without reading large values, even after a restart", (t) => {
   const engine = new MemoryEngine();
   const putLarge = (store: Store, index: number) => {
     for (let at = 0; at < 5; at++)

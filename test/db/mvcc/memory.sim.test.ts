@@ -27,8 +27,8 @@ function put(store: Store, key: number, lease = 0n): void {
 }
 
 const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
-  "keys of one version": (store, key) => put(store, key),
-  "keys of four versions": (store, key) => {
+  "keys with one version": (store, key) => put(store, key),
+  "keys with four versions": (store, key) => {
     for (let version = 0; version < 4; version++) put(store, key);
   },
   "deleted keys": (store, key) => {
@@ -43,7 +43,7 @@ const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
     const request = { key: bytesOf(`/sessions/${key}`), value: bytesOf(""), lease: BigInt(key + 1), ttlSeconds: 60 };
     store.apply({ type: "put", request, timeMs: 1e10 + key });
   },
-  "keys in no order": (store, key) => put(store, (key * 2654435761) % 1_000_003),
+  "keys inserted in random order": (store, key) => put(store, (key * 2654435761) % 1_000_003),
   "long keys that are put again with a lease": (store, key) => {
     if (key === 0) store.apply({ type: "lease-grant", id: 1n, ttlSeconds: 60 });
     for (const lease of [0n, 1n])
@@ -52,8 +52,8 @@ const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
 };
 
 for (const [name, write] of Object.entries(cases)) {
-  test(`a store estimates the heap that it takes: ${name}`, () => {
-    filled(write, 100); // what is made once, is made before it is measured
+  test(`Store.memoryBytes approximates the actual heap usage: ${name}`, () => {
+    filled(write, 100); // warm up, to exclude one-time allocations
     const before = heapBytes();
     const store = filled(write);
     const taken = heapBytes() - before;

@@ -31,14 +31,14 @@ function ifMissing(success: RequestOp, failure: RequestOp): RequestOp {
   return { type: "txn", request: { compare, success: [success], failure: [failure] } };
 }
 
-test("validation refuses a put that keeps a deleted key in any branch, but not one that runs before the deletion", () => {
+test("checkTxn rejects an ignoreLease put after a deletion of its key in any branch, but not before it", () => {
   assert.deepEqual(checkTxn(txn(deletion, ifMissing(put, keeping))), DUPLICATE);
   assert.deepEqual(checkTxn(txn(ifMissing(deletion, deletion), ifMissing(keeping, put))), DUPLICATE);
   assert.equal(checkTxn(txn(ifMissing(put, keeping), deletion)), undefined);
   assert.equal(checkTxn(txn(ifMissing(deletion, keeping))), undefined);
 });
 
-test("an entry that validation would refuse is still executed if its chosen branches can be", () => {
+test("the store applies an invalid Txn entry if the branches that are taken do not conflict", () => {
   const store = new Store(new MemoryEngine());
   const entry = { type: "txn", request: txn(deletion, ifMissing(put, keeping)) } as const;
   assert.equal(store.apply(entry).events.length, 1);
@@ -46,7 +46,7 @@ test("an entry that validation would refuse is still executed if its chosen bran
   assert.equal(store.apply({ type: "txn", request: txn(deletion, put, keeping) }).events.length, 3);
 });
 
-test(`a valid transaction is executed in any state, and an invalid one whole or not at all (${replay})`, () => {
+test(`a valid overlapping Txn always executes, and an invalid one executes fully or not at all (${replay})`, () => {
   let unexecutable = 0;
   const property = fc.property(fc.array(command, { maxLength: 2 }), overlappingTxn, (before, request) => {
     const [store, model] = [new Store(new MemoryEngine()), new ModelStore()];

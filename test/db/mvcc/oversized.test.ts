@@ -24,7 +24,7 @@ function filled(keys: number, engine = new MemoryEngine()): Store {
   return store;
 }
 
-test("a store that doesn't fit names a limit under which it opens", () => {
+test("a store that exceeds the memory limit reports a limit that is sufficient to open it", () => {
   const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, chunk) => {
     const engine = new MemoryEngine();
     const store = filled(1, engine);
@@ -42,13 +42,13 @@ test("a store that doesn't fit names a limit under which it opens", () => {
   fc.assert(property, { numRuns: 300 });
 });
 
-test("the limit that it names is exact if every key has one revision", () => {
+test("an oversized store reports its exact memory requirement if every key has one revision", () => {
   const engine = new MemoryEngine();
   const { memoryBytes } = filled(100, engine);
   assert.deepEqual(finish(Store.opening(engine, memoryBytes - 1)), { memoryBytes });
 });
 
-test("the rows of a store that doesn't fit are checked all the same", () => {
+test("the row checksum is verified even if the store exceeds the memory limit", () => {
   const engine = new MemoryEngine();
   filled(100, engine);
   const [key] = [...engine.range("key", {})].at(-1) ?? assert.fail();
@@ -56,7 +56,7 @@ test("the rows of a store that doesn't fit are checked all the same", () => {
   assert.throws(() => finish(Store.opening(engine, 0)), /checksum/);
 });
 
-test("reads that are in progress when the keys are freed are refused, not answered with fewer keys", () => {
+test("reads in progress fail instead of returning partial results when the store is replaced", () => {
   const store = filled(20_000);
   const compare = [{ ...everything, target: "version", result: "equal", operand: 1 }] as const;
   const reads = [
@@ -67,10 +67,10 @@ test("reads that are in progress when the keys are freed are refused, not answer
   for (const read of reads) assert.equal(read.next().done, false);
   store.replaced();
   for (const read of [...reads, store.hashing()]) assert.deepEqual(finish<object>(read), { refused: "store-replaced" });
-  assert.equal(store.leaseKeyFrom(7n, "secret"), "secret", "no permission follows from the lack of keys");
+  assert.equal(store.leaseKeyFrom(7n, "secret"), "secret", "the freed index must not make a permission check pass");
 });
 
-test("a client's read waits for the next store", async () => {
+test("readStore waits for the replacement store if the current store was replaced", async () => {
   const hosted = await memberInMemory();
   hosted.crash(); // its replica must not use the store that this test replaces
   const { member } = hosted;

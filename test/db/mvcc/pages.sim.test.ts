@@ -29,7 +29,7 @@ function storeAfter(commands: readonly Command[]): Store {
   return store;
 }
 
-test(`a limit gives a part of the whole range, at every revision (${replay})`, () => {
+test(`a range with a limit returns a prefix of the full range at any revision (${replay})`, () => {
   const property = fc.property(
     fc.array(command, { maxLength: 40, size: "max" }),
     fc.nat(30),
@@ -48,7 +48,7 @@ test(`a limit gives a part of the whole range, at every revision (${replay})`, (
   fc.assert(property, { seed, numRuns: 500 });
 });
 
-test(`chunks are those of one revision, whatever is written, deleted and compacted between them (${replay})`, () => {
+test(`a chunked range is consistent despite writes and compactions between chunks (${replay})`, () => {
   const seen = { chunks: 0, compactedMeanwhile: 0 };
   const property = fc.property(
     fc.array(command, { maxLength: 40, size: "max" }),
@@ -87,7 +87,7 @@ test(`chunks are those of one revision, whatever is written, deleted and compact
   assert.ok(seen.chunks > 500 && seen.compactedMeanwhile > 50, JSON.stringify(seen));
 });
 
-test("a range that was released is read on until compaction takes it", () => {
+test("a released range cursor remains readable until its revision is compacted", () => {
   const store = new Store(new MemoryEngine());
   for (const key of ["a", "b", "c"])
     store.apply({ type: "put", request: { key: Buffer.from(key), value: Buffer.from(key) } });

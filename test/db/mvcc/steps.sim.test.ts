@@ -21,7 +21,7 @@ function readable(store: Store) {
   return { revision, compactRevision, leases, past, history };
 }
 
-test(`a command in steps does the same as in one call, and shows nothing before it is complete (${replay})`, () => {
+test(`applying a command incrementally gives the same result and exposes no partial change (${replay})`, () => {
   let steps = 0;
   const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), (commands) => {
     const [store, atOnce] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];
@@ -46,7 +46,7 @@ const lease = 7n;
 const long: Readonly<Record<string, Command>> = {
   "a deletion": { type: "delete-range", request: everything },
   "a deletion that returns the previous values": { type: "delete-range", request: { ...everything, prevKv: true } },
-  "the end of a lease": { type: "lease-revoke", id: lease },
+  "a lease revocation": { type: "lease-revoke", id: lease },
   "a transaction": {
     type: "txn",
     request: { compare: [], success: [{ type: "delete-range", request: everything }], failure: [] },
@@ -69,7 +69,7 @@ for (const [name, one] of Object.entries(long)) {
   });
 }
 
-test("no chunk of a compaction removes more than 1,000 records, even if all are of one key", () => {
+test("a compaction batch removes at most 1,000 records, even if they all belong to one key", () => {
   const store = new Store(new MemoryEngine());
   for (let at = 0; at < count; at++)
     store.apply({ type: "put", request: { key: Buffer.from("k"), value: Buffer.from("v") } });
@@ -85,11 +85,11 @@ test("no chunk of a compaction removes more than 1,000 records, even if all are 
   while (!store.continueCompaction(1000));
   store.commit(2);
   const left = [...store.history({ from: store.compactRevision, to: store.revision })];
-  assert.equal(left.length, 2, "what both compactions dropped is gone");
+  assert.equal(left.length, 2, "both compactions have removed their records");
   assert.ok(store.sizeBytes < 500, `${store.sizeBytes} bytes`);
 });
 
-test("a store that is opened after a crash removes what had gone ahead in few commits", () => {
+test("crash recovery removes the uncommitted rows of commitAhead in a single engine commit", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (let key = 0; key < count; key++)
@@ -102,7 +102,7 @@ test("a store that is opened after a crash removes what had gone ahead in few co
   assert.deepEqual([...found.range("key", {})], []);
 });
 
-test("the hash of a store is the same whenever its compaction is interrupted", () => {
+test("the store hash does not depend on how far a compaction has progressed", () => {
   const hashes = Array.from({ length: 12 }, (_, chunks) => {
     const store = new Store(new MemoryEngine());
     for (const key of ["a", "b", "c", "a", "b", "c", "a", "b", "c"])
@@ -114,7 +114,7 @@ test("the hash of a store is the same whenever its compaction is interrupted", (
   assert.equal(new Set(hashes).size, 1);
 });
 
-test("a commit that is written ahead in chunks is complete after a crash, or was never made", () => {
+test("a commit that is written in chunks with commitAhead is atomic across a crash", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (let key = 0; key < 50; key++)
@@ -139,7 +139,7 @@ test("a commit that is written ahead in chunks is complete after a crash, or was
   assert.deepEqual([new Store(engine.crash()).liveKeys, store.pendingWrites], [0, 0]);
 });
 
-test("the leases of a transaction's puts with a TTL are listed when it is complete, and not before", () => {
+test("leases granted by TTL puts in a transaction become visible only when the transaction completes", () => {
   const store = new Store(new MemoryEngine());
   const success = [1n, 2n, 3n].map((id) => ({
     type: "put" as const,

@@ -30,7 +30,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-test(`every answer is that of the model (${replay})`, () => {
+test(`the store's responses and events match the reference model (${replay})`, () => {
   const counts = { steps: 0, events: 0, refused: 0 };
   const property = fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
     const run = new Run();

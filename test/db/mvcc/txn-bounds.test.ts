@@ -28,8 +28,8 @@ const nested = (request: Partial<TxnRequest>): RequestOp => ({
   request: { compare: [], success: [], failure: [], ...request },
 });
 
-test("a transaction that visits more keys than its entry allows changes nothing", () => {
-  // Each looks at 100 keys four times.
+test("a transaction that visits more than visitsMax keys is rejected without changing the store", () => {
+  // Each request visits 100 keys four times.
   const requests = [
     { compare: [], success: [put, range, range, nested({ success: [range, range] })], failure: [] },
     { compare: [compare, compare], success: [put, nested({ compare: [compare, compare] })], failure: [] },
@@ -54,7 +54,7 @@ class CountingEngine extends MemoryEngine {
   }
 }
 
-test("without a waiting client no record is read for the response, and the store ends up the same", () => {
+test("a Txn with no waiting client skips the reads for its response but makes the same changes", () => {
   const request = { compare: [], success: [range, put, range], failure: [] };
   const stores = [true, false].map((isAnswered) => {
     const engine = new CountingEngine();
@@ -74,7 +74,7 @@ test("without a waiting client no record is read for the response, and the store
   assert.ok(answered.reads - silent.reads >= 50, `${answered.reads} and ${silent.reads} reads`);
 });
 
-test("a response that grows too large is cut, but the transaction is executed", () => {
+test("an oversized Txn response is truncated, but the transaction is still executed", () => {
   const store = storeOf(1, Buffer.alloc(1_400_000));
   const ranges = Array.from({ length: 100 }, () => range);
   const request = { compare: [], success: [...ranges, put], failure: [] };

@@ -54,7 +54,7 @@ function drain(watchable: WatchableStore, stream: WatchStream): (number | string
 }
 
 for (const large of [DELETION, { type: "lease-revoke", id: 1n }] as const) {
-  test(`a large ${large.type} and a compaction end no watcher that kept up, and admit no new one`, () => {
+  test(`compacting after a large ${large.type} keeps up-to-date watchers but cancels new watchers of that revision`, () => {
     const { watchable, stream } = watched(EVENTS_MAX + 1);
     for (const each of [large, put("config")]) watchable.apply(each);
     assert.equal(compact(watchable), false);
@@ -76,7 +76,7 @@ function stalled() {
   return { watchable, stream };
 }
 
-test("a client has three seconds to read a large revision; then compaction ends its watchers", () => {
+test("compaction waits three seconds for a client to read a large revision, and then cancels its watchers", () => {
   for (const [ms, expected] of [
     [2999, [3, 1]],
     [3000, [3, "compacted", "compacted"]],
@@ -88,7 +88,7 @@ test("a client has three seconds to read a large revision; then compaction ends 
   }
 });
 
-test("watchers that are closed, or that never catch up, release the compaction", () => {
+test("closed watchers and watchers that never catch up stop blocking compaction", () => {
   const [closed, behind] = [stalled(), stalled()];
   closed.stream.close();
   behind.stream.take();
@@ -96,7 +96,7 @@ test("watchers that are closed, or that never catch up, release the compaction",
   assert.deepEqual([compact(closed.watchable), compact(behind.watchable)], [true, true]);
 });
 
-test(`watchers get the same events and previous versions, whichever revisions count as large (${replay})`, () => {
+test(`watchers receive the same events and prevKv values for any announcedEventsMax (${replay})`, () => {
   const step = fc.oneof(command, fc.constantFrom("compact", "sync", "tick"));
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), fc.nat(1), (steps, limit) => {
     const [deferred, announced] = [limit, EVENTS_MAX].map((announcedEventsMax) => {

@@ -27,7 +27,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ take: fc.constant(true as const) }) },
 );
 
-test(`a watcher gets every event from its start on, in order, each revision whole (${replay})`, () => {
+test(`a watcher receives every event from its start revision in order, and no revision is split (${replay})`, () => {
   const counts = { events: 0, compacted: 0, complete: 0 };
   const property = fc.property(
     fc.array(step, { maxLength: 50, size: "max" }),
@@ -115,7 +115,7 @@ test("a revision with 20,000 changes is read in small chunks, and delivered as a
   assert.ok(longest <= 501, `${longest} rows in one chunk`);
 });
 
-test("a watcher whose stream is full for a part of a long revision still gets all of it", () => {
+test("a watcher receives all of a large revision even if its stream is full during part of the scan", () => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 1 });
   const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: Buffer.from("v") } }) as const;
   watchable.apply(put("a"));

@@ -5,7 +5,7 @@ import { followerOf, leaderOf, put, requireSameStores, started } from "./scenari
 
 const [PUTS, VALUE] = [100, "x".repeat(20_000)];
 
-test("a member applies about 256 KiB of commands per turn", () => {
+test("a lagging member applies about 256 KiB of commands per event loop iteration", () => {
   const cluster = started();
   const behind = followerOf(cluster);
   cluster.cutOff(behind.id);
@@ -19,6 +19,6 @@ test("a member applies about 256 KiB of commands per turn", () => {
     return before === PUTS;
   };
   cluster.until(hasAll, { what: "the follower's catch-up" });
-  assert.ok(most * VALUE.length <= 300_000, `${most} puts in one turn`);
+  assert.ok(most * VALUE.length <= 300_000, `${most} puts in one event loop iteration`);
   requireSameStores(cluster);
 });

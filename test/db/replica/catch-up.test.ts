@@ -25,7 +25,7 @@ function duringTransfer(transferMs: number, limits: Partial<ReplicaLimits> = { s
   return { cluster, leader, follower, firstIndex, write };
 }
 
-test("the log is retained during a long transfer with a pause, and compacted afterwards", () => {
+test("the leader retains its log during a slow snapshot transfer, and compacts it afterwards", () => {
   const { cluster, follower, firstIndex, write } = duringTransfer(45_000);
   const retained = firstIndex();
   cluster.run(38_000);
@@ -38,7 +38,7 @@ test("the log is retained during a long transfer with a pause, and compacted aft
   requireSameStores(cluster);
 });
 
-test("a follower that dies during a transfer releases the log", () => {
+test("the leader resumes log compaction if the follower dies during a snapshot transfer", () => {
   const { cluster, follower, firstIndex, write } = duringTransfer(5000);
   const retained = firstIndex();
   follower.kill();
@@ -47,7 +47,7 @@ test("a follower that dies during a transfer releases the log", () => {
   assert.ok(firstIndex() > retained);
 });
 
-test("a log that was nearly full before the transfer doesn't cause a second snapshot", () => {
+test("a log that was nearly full before a snapshot transfer doesn't cause a second snapshot", () => {
   const { cluster, firstIndex, write } = duringTransfer(4000, { logBytesMax: 20_000 });
   const retained = firstIndex();
   write(15);

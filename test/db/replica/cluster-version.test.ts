@@ -28,7 +28,7 @@ function upgrade(cluster: Cluster, host: Host): void {
 
 const versions = (cluster: Cluster): readonly number[] => cluster.up.map(({ replica }) => replica.clusterVersion);
 
-test("a new cluster begins with the newest version", () => {
+test("a new cluster starts at the newest cluster version", () => {
   for (const voters of [1, 3]) {
     const cluster = new Cluster({ seed: 1, voters });
     cluster.start();
@@ -38,7 +38,7 @@ test("a new cluster begins with the newest version", () => {
   }
 });
 
-test("the version rises when the last member supports it, and not before", () => {
+test("the cluster version is raised only when every member supports the new version", () => {
   const { cluster, old } = oldCluster();
   for (const host of old) {
     assert.deepEqual(versions(cluster), [1, 1, 1]);
@@ -50,7 +50,7 @@ test("the version rises when the last member supports it, and not before", () =>
   assert.deepEqual(versions(cluster), Array(3).fill(NEWEST_VERSION), "it survives a restart");
 });
 
-test("a member that was added and has not started yet holds the version back", () => {
+test("a member that was added but has not started blocks a cluster version upgrade", () => {
   const { cluster, old } = oldCluster();
   const leader = cluster.awaitLeader();
   cluster.propose(leader, { type: "member-add", id: 4n, peerUrls: ["http://peer-4"], isLearner: true });
@@ -61,13 +61,13 @@ test("a member that was added and has not started yet holds the version back", (
   assert.deepEqual(versions(cluster), Array(4).fill(NEWEST_VERSION));
 });
 
-test("a command that some members do not know is refused before it enters the log", () => {
+test("a command that some members do not support is rejected before it enters the log", () => {
   const { cluster } = oldCluster();
   const { replica, now } = cluster.awaitLeader();
   assert.deepEqual(replica.propose(RAISE, now), { refused: "unsupported-by-members" });
 });
 
-test("the key for tokens can be replaced once every member supports version 4", () => {
+test("token key rotation requires cluster version 4", () => {
   const cluster = new Cluster({ seed: 1, voters: 3 });
   cluster.host(3n).version = 3;
   cluster.start();
@@ -79,7 +79,7 @@ test("the key for tokens can be replaced once every member supports version 4", 
   assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), rotate)), { refused: "not-enabled" });
 });
 
-test("an increment is a command once every member supports version 6", () => {
+test("the increment command requires cluster version 6", () => {
   const cluster = new Cluster({ seed: 1, voters: 3 });
   cluster.host(3n).version = 5;
   cluster.start();
@@ -92,7 +92,7 @@ test("an increment is a command once every member supports version 6", () => {
   assert.deepEqual(result, { type: "increment", revision: 2, value: 7, lease: 0n });
 });
 
-test("members refuse one that restarts with an old version", () => {
+test("a member that restarts with a version older than the cluster version cannot rejoin", () => {
   const { cluster, old } = oldCluster();
   for (const host of old) upgrade(cluster, host);
   const [back] = old;
@@ -107,7 +107,7 @@ test("members refuse one that restarts with an old version", () => {
   cluster.converge();
 });
 
-test("a transaction gets its bound in the log when every member knows of it, and all members refuse it alike", () => {
+test("a Txn's visitsMax limit takes effect once all members support it, and they all enforce it", () => {
   const { cluster, old } = oldCluster();
   const leader = cluster.awaitLeader();
   const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
@@ -118,7 +118,7 @@ test("a transaction gets its bound in the log when every member knows of it, and
   ] as const;
   const txn = { type: "txn", request: { compare: [], success, failure: [] }, visitsMax: 1 } as const;
   cluster.propose(leader, put);
-  assert.ok("responses" in resultOf(cluster.propose(leader, txn)), "no bound while there are old members");
+  assert.ok("responses" in resultOf(cluster.propose(leader, txn)), "no limit while there are old members");
   for (const host of old) upgrade(cluster, host);
   assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), txn)), { refused: "txn-too-large" });
   requireSameStores(cluster);

@@ -270,6 +270,6 @@ export class Cluster {
       const reached = this.leader?.replica.commitIndex;
       return this.up.every(({ replica }) => replica.appliedIndex === reached && replica.commitIndex === reached);
     };
-    this.until(isEqual, { what: "that all members have applied the same" });
+    this.until(isEqual, { what: "all members to apply the committed entries" });
   }
 }

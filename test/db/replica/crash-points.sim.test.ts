@@ -39,7 +39,7 @@ class ScriptedRun {
     }
     for (let number = 30; number < 36; number++) this.#put(number);
     cluster.run(5000);
-    cluster.until(() => cluster.up.length === this.#voters, { what: "that everybody is back" });
+    cluster.until(() => cluster.up.length === this.#voters, { what: "all members to restart" });
     cluster.converge();
     this.#judge();
   }
@@ -67,14 +67,14 @@ class ScriptedRun {
       });
     });
     if (host === undefined) cluster.run(500);
-    else cluster.until(() => isOver, { what: `the end of put ${number}` });
+    else cluster.until(() => isOver, { what: `the outcome of put ${number}` });
   }
 
   /** Checks that each key has its last acknowledged value, or the value of a later put with an unknown outcome. */
   #judge(): void {
     const { cluster } = this;
     const hashes = new Set(cluster.up.map(({ replica }) => replica.watchable.store.hash()));
-    assert.equal(hashes.size, 1, "all members hold the same");
+    assert.equal(hashes.size, 1, "all members have the same store hash");
     const [first] = cluster.up;
     for (const [key, value] of this.acknowledged) {
       const found = first?.replica.watchable.store.range({ key: bytes(key) });
@@ -124,10 +124,10 @@ function crashEverywhere(voters: number, damages: readonly (number | undefined)[
   return places;
 }
 
-test("a single member loses nothing, wherever its power goes", (context) => {
+test("a single-member cluster loses no acknowledged write in a power failure at any crash point", (context) => {
   context.diagnostic(`${crashEverywhere(1, [undefined, 1, 2, 3])} crashes`);
 });
 
-test("a member of three loses nothing, wherever its power goes, also while it takes over the leader's store", (context) => {
+test("three members lose no acknowledged write at any crash point, including during snapshot installation", (context) => {
   context.diagnostic(`${crashEverywhere(3, [undefined])} crashes`);
 });

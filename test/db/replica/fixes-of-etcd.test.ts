@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { followerOf, leaderOf, put, resultOf, started } from "./scenario.ts";
 
-test("3.5.23: the renewal of a revoked lease says that it is gone", () => {
+test("3.5.23: a keep-alive for a revoked lease reports that the lease does not exist", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   resultOf(cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 }));
@@ -19,7 +19,7 @@ test("3.5.23: the renewal of a revoked lease says that it is gone", () => {
         answer = time === undefined ? "gone" : "renewed";
       });
     });
-    cluster.until(() => answer !== undefined, { what: "the answer to a keep-alive" });
+    cluster.until(() => answer !== undefined, { what: "the keep-alive response" });
     assert.equal(answer, "gone");
   }
 });
@@ -33,7 +33,7 @@ test("3.5.31: a learner with a new address remains a learner", () => {
   assert.deepEqual([learner?.isLearner, learner?.peerUrls], [true, ["http://new-9"]]);
 });
 
-test("3.5.33: what a nested transaction writes counts towards the quota", () => {
+test("3.5.33: the writes of a nested transaction count towards the quota", () => {
   const cluster = started({ limits: { quotaBytes: 50_000 } });
   const nothing = { compare: [], success: [], failure: [] };
   const large = put("k", "x".repeat(60_000));

@@ -4,12 +4,12 @@ import { test } from "node:test";
 import type { Host } from "./cluster.ts";
 import { followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
 
-test("a lease expires without renewals, takes its keys with it, and survives a change of the leader", () => {
+test("a renewed lease survives a leader change, and expires with its keys once renewals stop", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const grant = resultOf(cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 1 }));
   assert.ok("type" in grant && grant.type === "lease-grant");
-  assert.equal(grant.ttlSeconds, 2, "shorter than an election is not possible");
+  assert.equal(grant.ttlSeconds, 2, "the TTL is raised to outlast an election");
   cluster.propose(leader, put("held", "1", 5n));
   const keepAlive = (host: Host): number | undefined => {
     let found: number | undefined;
@@ -22,7 +22,7 @@ test("a lease expires without renewals, takes its keys with it, and survives a c
         found = time?.remainingSeconds;
       });
     });
-    cluster.until(() => answered, { what: "the answer to a keep-alive" });
+    cluster.until(() => answered, { what: "the keep-alive response" });
     return found;
   };
   for (let second = 0; second < 5; second++) {
@@ -57,7 +57,7 @@ test("a leader renews leases after a leadership transfer that failed", () => {
   assert.deepEqual([leader.replica.role, leader.replica.term, renewed], ["leader", term, 30]);
 });
 
-test("a lease that expires under the alarm CORRUPT ends when that is disarmed", () => {
+test("a lease that expires during a CORRUPT alarm is revoked when the alarm is disarmed", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const alarm = { type: "alarm", alarm: { memberId: 1n, type: "corrupt" } } as const;
@@ -72,7 +72,7 @@ test("a lease that expires under the alarm CORRUPT ends when that is disarmed", 
   assert.equal(leaderOf(cluster), leader);
 });
 
-test("after a stall each holder has the time to renew once, and no more", () => {
+test("after a long process pause, each lease gets a grace period for one renewal", () => {
   const cluster = started({ voters: 1 });
   const host = leaderOf(cluster);
   for (const [id, ttlSeconds] of [
@@ -92,7 +92,7 @@ test("after a stall each holder has the time to renew once, and no more", () => 
   assert.deepEqual(leases(), [7n]);
 });
 
-test("what is left of a long lease survives a change of the leader by checkpoints", () => {
+test("lease checkpoints preserve the remaining TTL across a leader change", () => {
   const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
   const leader = leaderOf(cluster);
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
@@ -113,7 +113,7 @@ test("what is left of a long lease survives a change of the leader by checkpoint
   assert.deepEqual(next.replica.watchable.store.leases(), []);
 });
 
-test("checkpoints of many leases are spread over ticks, and their revocations have no fixed rate", () => {
+test("checkpoints of many leases are spread over several ticks, but revocations are not rate-limited", () => {
   const cluster = started({ voters: 1, limits: { leaseCheckpointMs: 5000 } });
   const leader = leaderOf(cluster);
   leader.turn((replica, now) => {
@@ -129,7 +129,7 @@ test("checkpoints of many leases are spread over ticks, and their revocations ha
   assert.equal(leader.replica.watchable.store.leaseCount, 0);
 });
 
-test("the leader answers time-to-live without waiting for the next heartbeat", () => {
+test("the leader responds to LeaseTimeToLive without waiting for the next heartbeat", () => {
   for (const voters of [1, 3]) {
     const cluster = started({ voters });
     const leader = cluster.awaitLeader();
@@ -143,12 +143,12 @@ test("the leader answers time-to-live without waiting for the next heartbeat", (
         answeredAt = cluster.now;
       });
     });
-    cluster.until(() => answeredAt !== undefined, { what: "the answer" });
+    cluster.until(() => answeredAt !== undefined, { what: "the response" });
     assert.ok((answeredAt ?? 0) - askedAt < 20, `${voters} voters: ${(answeredAt ?? 0) - askedAt} ms`);
   }
 });
 
-test("a leader that was paused does not promise a lease that its successor may have ended", () => {
+test("a paused leader does not confirm a keep-alive for a lease that a new leader may have revoked", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
@@ -185,7 +185,7 @@ test("a renewed lease with a checkpoint gets its full TTL from the next leader, 
   assert.deepEqual(next.replica.watchable.store.leases(), []);
 });
 
-test("a lease is not renewed while a checkpoint with less time is uncommitted", () => {
+test("a keep-alive is not confirmed while a checkpoint with a shorter TTL is uncommitted", () => {
   const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
   const leader = leaderOf(cluster);
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
@@ -207,15 +207,15 @@ test("a lease is not renewed while a checkpoint with less time is uncommitted", 
   cluster.run(200);
   assert.equal(answers, 1, "the next checkpoint is in flight");
   cluster.heal();
-  cluster.until(() => answers === 2, { what: "the answer" });
-  assert.equal(remaining(), 0, "another leader gives the whole time");
+  cluster.until(() => answers === 2, { what: "the keep-alive response" });
+  assert.equal(remaining(), 0, "a new leader would restore the full TTL");
 });
 
 for (const [subject, ttlSeconds] of [
   ["checkpoint", 9],
   ["expiry", 5],
 ] as const) {
-  test(`the ${subject} of a lease doesn't reach the next lease with its id`, () => {
+  test(`the ${subject} of a lease does not affect a new lease with the same ID`, () => {
     const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
     const leader = leaderOf(cluster);
     const { store } = leader.replica.watchable;
@@ -247,7 +247,7 @@ test("a lease whose id is being reused doesn't hold up the expiry of another", (
   assert.equal(leader.replica.lastIndex - leader.replica.commitIndex, 3, "the two commands, and the expiry of 6");
 });
 
-test("a leader that is cut off doesn't deny a lease, which its successor may have granted", () => {
+test("a partitioned leader does not report a lease as missing, because a new leader may have granted it", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   cluster.cutOff(leader.id);
@@ -256,7 +256,7 @@ test("a leader that is cut off doesn't deny a lease, which its successor may hav
   assert.deepEqual([leader.replica.takeEffects(leader.now).leases, leader.replica.role], [[], "leader"]);
 });
 
-test("a lease that expires at a leader that is cut off isn't revoked through its successor", () => {
+test("a lease that expires on a partitioned leader is not revoked through the new leader", () => {
   const cluster = started();
   const former = leaderOf(cluster);
   cluster.propose(former, { type: "lease-grant", id: 5n, ttlSeconds: 10 });
@@ -268,10 +268,10 @@ test("a lease that expires at a leader that is cut off isn't revoked through its
   cluster.until(() => cluster.leader !== undefined && cluster.leader !== former, { what: "another leader" });
   cluster.heal();
   cluster.run(3000);
-  assert.equal(valueAt(former, "held"), "1", "the successor has given the lease its whole time");
+  assert.equal(valueAt(former, "held"), "1", "the new leader has restored the full TTL");
 });
 
-test("a lease that expires during a leadership transfer ends when that has failed", () => {
+test("a lease that expires during a leadership transfer is revoked after the transfer fails", () => {
   const cluster = started();
   const [leader, target] = [leaderOf(cluster), followerOf(cluster)];
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 2 });
@@ -280,17 +280,17 @@ test("a lease that expires during a leadership transfer ends when that has faile
   target.kill();
   leader.turn((replica, now) => assert.equal(replica.transferLeadership(target.id, now), "started"));
   cluster.run(700);
-  assert.equal(valueAt(leader, "held"), "1", "the log takes no revocation");
+  assert.equal(valueAt(leader, "held"), "1", "no revocation is appended during the transfer");
   cluster.run(1000);
   assert.deepEqual([valueAt(leader, "held"), cluster.leader === leader], [undefined, true]);
 });
 
-test("a follower asks again if its request about a lease is lost", () => {
+test("a follower resends a forwarded keep-alive that was lost", () => {
   const cluster = started();
   const follower = followerOf(cluster);
   cluster.propose(follower, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
   cluster.run(500);
-  const asked = follower.replica.leaseKeepAlive(5n, follower.now) ?? assert.fail("the request is refused");
+  const asked = follower.replica.leaseKeepAlive(5n, follower.now) ?? assert.fail("the request was rejected");
   const lost = follower.replica.takeEffects(follower.now).messages;
   assert.ok(lost.some(({ type }) => type === "LeasesAsked"));
   const answers: (number | undefined)[] = [];

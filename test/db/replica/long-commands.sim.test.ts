@@ -61,7 +61,7 @@ test("a large deletion causes no election, and no reader sees it half done", () 
   assert.equal(leader.replica.term, term, "there was no election");
 });
 
-test("a member with one long command after the other keeps committing to its engine", () => {
+test("a member keeps committing to its storage engine during a series of long commands", () => {
   const cluster = started({ voters: 1, limits });
   const host = leaderOf(cluster);
   const puts = Array.from({ length: 30 }, (_, at) => put(`k${at}`, "v"));
@@ -78,7 +78,7 @@ test("a member with one long command after the other keeps committing to its eng
   assert.ok(committed.size > 50, `${committed.size} commits`);
 });
 
-test("a lease that is kept alive outlives a command that takes longer than its time", () => {
+test("a lease with keep-alives survives a command that takes longer than the lease's TTL", () => {
   const cluster = started({ voters: 1, limits: { stepUnits: 1 } });
   const host = leaderOf(cluster);
   const ttlSeconds = 2;
@@ -98,7 +98,7 @@ test("a lease that is kept alive outlives a command that takes longer than its t
   assert.equal(valueAt(host, "held"), undefined, "it expires without renewals");
 });
 
-test("no two members get the same peer URL while the first of them waits behind a long command", () => {
+test("member-add rejects a duplicate peer URL while the first member-add is queued behind a long command", () => {
   const cluster = started({ limits: { stepUnits: 1 } });
   const leader = leaderOf(cluster);
   const outcomes: ProposalOutcome[] = [];
@@ -122,7 +122,7 @@ test("no two members get the same peer URL while the first of them waits behind 
   assert.equal(outcomes.filter(({ type }) => type === "refused").length, 1);
 });
 
-test("a member that loses power between two steps applies the whole command after its restart", () => {
+test("a member that loses power partway through a long command applies all of it after a restart", () => {
   const cluster = started({ limits });
   const leader = leaderOf(cluster);
   for (let at = 0; at < COUNT; at++) cluster.propose(leader, put(`k${at}`, "v"));

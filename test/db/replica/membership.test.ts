@@ -31,7 +31,7 @@ test("a new member joins as a learner, is promoted when it has caught up, and ca
   joiner.start();
   cluster.run(3000);
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1, "the log does not reach back to its beginning");
+  assert.equal(cluster.storesTakenOver, 1, "the log was compacted, so the learner needs a snapshot");
   assert.ok(joiner.replica.isLearner);
   resultOf(cluster.propose(leader, { type: "member-promote", id: 9n }));
   cluster.converge();
@@ -42,7 +42,7 @@ test("a new member joins as a learner, is promoted when it has caught up, and ca
   const first = followerOf(cluster);
   resultOf(cluster.propose(joiner, { type: "member-remove", id: first.id }));
   cluster.run(3000);
-  assert.ok(first.isRemoved, "who was removed learns of it");
+  assert.ok(first.isRemoved, "the removed member learns of its removal");
   assert.ok(
     leaderOf(cluster)
       .replica.members()
@@ -52,7 +52,7 @@ test("a new member joins as a learner, is promoted when it has caught up, and ca
   assert.ok(gone.type === "refused" && gone.reason === "member-not-found");
 });
 
-test("a removed member is remembered, also after a restart and by members that got the leader's store", () => {
+test("the IDs of removed members survive a restart and a snapshot transfer", () => {
   const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
   const leader = leaderOf(cluster);
   const { id } = followerOf(cluster);
@@ -76,8 +76,8 @@ test("a removed member is remembered, also after a restart and by members that g
   }
 });
 
-test("a member that applies the log again does not take the time before it joined for its removal", () => {
-  // Nothing reaches the engine, and the deletion takes many turns.
+test("a member that replays log entries from before it joined does not conclude that it was removed", () => {
+  // These limits prevent engine commits, and spread the deletion over many event loop iterations.
   const cluster = started({ limits: { stepUnits: 1000, commitIntervalMs: 1e9, commitRows: 1e9 } });
   const leader = leaderOf(cluster);
   for (let number = 0; number < 500; number++) cluster.propose(leader, put(`k${number}`, "v"));
@@ -97,7 +97,7 @@ test("a member that applies the log again does not take the time before it joine
   requireSameStores(cluster);
 });
 
-test("a leader that removes itself hands over, and learns that it is out", () => {
+test("a leader that removes itself gives up leadership and learns of its removal", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   cluster.run(2000);
@@ -110,7 +110,7 @@ test("a leader that removes itself hands over, and learns that it is out", () =>
   assert.equal(next.replica.members().length, 2);
 });
 
-test("voters that never started do not count: no change may leave the cluster without a quorum", () => {
+test("member-remove is rejected if the remaining started voters would not form a quorum", () => {
   const cluster = new Cluster({ seed: 5, voters: 3 });
   const [first, second] = [cluster.host(1n), cluster.host(2n)];
   first.start();
@@ -129,7 +129,7 @@ test("voters that never started do not count: no change may leave the cluster wi
 const addVoter = (id: bigint) =>
   ({ type: "member-add", id, peerUrls: [`http://peer-${id}`], isLearner: false }) as const;
 
-test("a cluster of one grows without a pause: a new voter counts once it has caught up", () => {
+test("a single-member cluster stays available as it grows, because new voters vote only after catching up", () => {
   const cluster = started({ voters: 1, limits: { snapshotCount: 50, keepEntries: 10 } });
   const leader = leaderOf(cluster);
   for (let number = 0; number < 120; number++) cluster.propose(leader, put(`k${number}`, "v"));
@@ -161,7 +161,7 @@ test("a cluster of one grows without a pause: a new voter counts once it has cau
   for (const { replica } of cluster.up) assert.deepEqual(replica.voters(), [1n, 2n, 3n]);
 });
 
-test("a new voter that has never answered gets no vote, also from a leader that had committed nothing at its last tick", () => {
+test("an unresponsive new voter is not promoted, even if the leader's commit index was 0 at its last tick", () => {
   const cluster = new Cluster({ seed: 1, voters: 1 });
   const first = cluster.host(1n);
   cluster.start();
@@ -176,7 +176,7 @@ test("a new voter that has never answered gets no vote, also from a leader that 
   assert.deepEqual(first.replica.voters(), [1n]);
 });
 
-test("a learner that comes back with an empty disk is sent everything again", () => {
+test("a learner that restarts with an empty disk catches up again", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   resultOf(cluster.propose(leader, { ...addVoter(4n), isLearner: true }));
@@ -189,7 +189,7 @@ test("a learner that comes back with an empty disk is sent everything again", ()
   learner.member.replaceDisk();
   learner.start();
   requireSameStores(cluster);
-  assert.equal(leaderOf(cluster).replica.term, term, "without another leader");
+  assert.equal(leaderOf(cluster).replica.term, term, "no election was needed");
 });
 
 test("a voter is added while another member is down", () => {
@@ -201,7 +201,7 @@ test("a voter is added while another member is down", () => {
   assert.deepEqual(leaderOf(cluster).replica.voters(), [1n, 2n, 3n, 4n]);
 });
 
-test("what a new voter is asked waits until it has its vote", () => {
+test("reads and writes on a new voter wait until the voter has caught up and can vote", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   resultOf(cluster.propose(leader, addVoter(4n)));
@@ -223,7 +223,7 @@ test("what a new voter is asked waits until it has its vote", () => {
   ]);
 });
 
-test("a member that waits for its vote is no learner, does not count as one, and can always be removed", () => {
+test("a voter that is still catching up does not count as a learner, and can be removed", () => {
   const cluster = started({ voters: 1 });
   const leader = leaderOf(cluster);
   resultOf(cluster.propose(leader, addVoter(2n)));
@@ -239,7 +239,7 @@ test("a member that waits for its vote is no learner, does not count as one, and
   );
 });
 
-test("while some members run an old version a new voter votes at once", () => {
+test("at cluster version 1, a new voter counts towards the quorum immediately", () => {
   const cluster = new Cluster({ seed: 1, voters: 3 });
   cluster.host(3n).version = 1;
   cluster.start();
@@ -249,7 +249,7 @@ test("while some members run an old version a new voter votes at once", () => {
   assert.deepEqual(leader.replica.voters(), [1n, 2n, 3n, 4n]);
 });
 
-test("a leader whose log is too full for the entry that names the first members tries again", (t) => {
+test("the leader retries the bootstrap entry if it is rejected for too many uncommitted entries", (t) => {
   const full = { accepted: false, reason: "too-many-uncommitted", leader: undefined } as const;
   const { mock } = t.mock.method(RaftNode.prototype, "propose", () => full);
   const cluster = new Cluster({ seed: 1, voters: 3 });

@@ -63,7 +63,7 @@ function lookAtSteps({ replica }: Host, look: () => void, steps: "maintain" | "t
   });
 }
 
-test("a full follower never holds the keys of two stores, even if they have none in common", () => {
+test("a follower near its memory limit never holds both the old and the new store during a snapshot", () => {
   const cluster = started({ limits: SHORT_LOG });
   const follower = missEverything(cluster);
   follower.start();
@@ -79,7 +79,7 @@ test("a full follower never holds the keys of two stores, even if they have none
   assert.deepEqual(follower.replica.alarms(), []);
 });
 
-test("a follower with room for both stores serves reads throughout", () => {
+test("a follower with enough memory for two stores serves reads throughout a snapshot installation", () => {
   const cluster = started({ limits: { ...SHORT_LOG, memoryBytesMax: 3 * memoryBytesMax } });
   const follower = missEverything(cluster);
   follower.start();
@@ -89,12 +89,12 @@ test("a follower with room for both stores serves reads throughout", () => {
   assert.equal(cluster.storesTakenOver, 1);
 });
 
-test("between two stores a follower refuses reads, and a power loss leaves it with the new store", () => {
+test("while swapping stores, a follower rejects reads, and it recovers the new store after a power loss", () => {
   const cluster = started({ limits: SHORT_LOG });
   const follower = missEverything(cluster);
   follower.start();
   const { store } = follower.replica.watchable;
-  cluster.until(() => store.phase === "replaced", { what: "the end of the old store" });
+  cluster.until(() => store.phase === "replaced", { what: "the old store to be freed" });
   assert.equal(follower.replica.watchable.store, store, "the new store isn't open yet");
   assert.deepEqual(store.range({ key: bytes("a"), rangeEnd: bytes("b"), countOnly: true }), {
     refused: "store-replaced",
@@ -106,7 +106,7 @@ test("between two stores a follower refuses reads, and a power loss leaves it wi
 });
 
 for (const outage of ["kill", "crash"] as const) {
-  test(`a full follower catches up after a ${outage} at any step of a snapshot`, () => {
+  test(`a follower near its memory limit catches up after a ${outage} at any step of a snapshot`, () => {
     const cluster = started({ limits: SHORT_LOG });
     const follower = missEverything(cluster);
     const states = new Set<string>();
@@ -114,7 +114,7 @@ for (const outage of ["kill", "crash"] as const) {
     for (let turns = 1; !states.has("new"); turns += 7) {
       follower.start();
       const { watchable, appliedIndex } = follower.replica;
-      assert.ok([KEYS, KEYS + 1].includes(watchable.store.liveKeys), "one of the two stores, as a whole");
+      assert.ok([KEYS, KEYS + 1].includes(watchable.store.liveKeys), "either the old or the new store is complete");
       states.add(watchable.store.liveKeys === KEYS ? "old" : "new");
       let left = turns;
       lookAtSteps(follower, () => left--, "takeEffects");
@@ -129,7 +129,7 @@ for (const outage of ["kill", "crash"] as const) {
   });
 }
 
-test("a full follower keeps serving its store if the transfer fails, and catches up from the next leader", () => {
+test("a follower near its memory limit keeps its store if a snapshot transfer fails, and catches up later", () => {
   const cluster = started({ voters: 5, limits: SHORT_LOG });
   const follower = missEverything(cluster);
   follower.start();
@@ -150,7 +150,7 @@ test("a full follower keeps serving its store if the transfer fails, and catches
   assert.equal(cluster.storesTakenOver, 1);
 });
 
-test("watchers get nothing from a new store before the shell has been notified of its users", () => {
+test("watchers get no events from an installed snapshot until the replica has reported its auth state", () => {
   const cluster = started({ limits: SHORT_LOG });
   fill(cluster, { prefix: "a" });
   cluster.run(3000);
@@ -163,7 +163,7 @@ test("watchers get nothing from a new store before the shell has been notified o
   const { store } = replica.watchable;
   const stream = replica.watchable.openStream();
   stream.watch({ key: bytes("secret") });
-  cluster.until(() => store.phase === "replaced", { what: "the end of the old store" });
+  cluster.until(() => store.phase === "replaced", { what: "the old store to be freed" });
   follower.turn((_, now) => {
     for (let steps = 0; steps < 100; steps++) replica.maintain(now);
     assert.notEqual(replica.watchable.store, store);
@@ -188,7 +188,7 @@ test("a follower that catches up from the log compacts the old keys before it ad
 });
 
 for (const outage of ["no outage", "a power loss"]) {
-  test(`a lease with more keys than one request may delete is revoked in little memory, with ${outage}`, () => {
+  test(`revoking a lease with more keys than one request may delete uses bounded memory, with ${outage}`, () => {
     const limits = { memoryBytesMax: 600_000, commitRows: 50, stepUnits: 400 };
     const cluster = started({ voters: 1, limits });
     const host = leaderOf(cluster);
@@ -214,7 +214,7 @@ for (const outage of ["no outage", "a power loss"]) {
       peak = Math.max(peak, store.pendingWrites);
       return store.lease(7n) === undefined;
     };
-    cluster.until(isRevoked, { what: "the end of the lease" });
+    cluster.until(isRevoked, { what: "the lease revocation" });
     assert.ok(peak < KEYS / 10, `${peak} rows waited for a commit`);
     cluster.run(3000);
     host.crash();
@@ -223,7 +223,7 @@ for (const outage of ["no outage", "a power loss"]) {
   });
 }
 
-test("large values wait for the engine, instead of piling up in memory", () => {
+test("a slow storage engine applies backpressure, so that unflushed values stay within unflushedBytesMax", () => {
   const [unflushedBytesMax, value] = [100_000, "x".repeat(10_000)];
   const cluster = started({ voters: 1, limits: { unflushedBytesMax } });
   const host = leaderOf(cluster);

@@ -23,7 +23,7 @@ test("a put at the leader and at a follower is applied everywhere", () => {
   }
 });
 
-test("a single member serves alone, and finds everything again after a power loss", () => {
+test("a single-member cluster recovers all its writes after a power loss", () => {
   const cluster = started({ voters: 1 });
   const [host] = cluster.up;
   assert.ok(host !== undefined);
@@ -36,7 +36,7 @@ test("a single member serves alone, and finds everything again after a power los
   assert.equal(host.replica.watchable.store.revision, 52);
 });
 
-test("the members are known from the first moment, and publish themselves through the log", () => {
+test("every replica lists the initial members with their names and peer URLs", () => {
   const cluster = started();
   cluster.run(2000);
   for (const { replica } of cluster.up) {
@@ -48,7 +48,7 @@ test("the members are known from the first moment, and publish themselves throug
   requireSameStores(cluster);
 });
 
-test("a follower that missed more than the log keeps gets the leader's store, and its watchers miss nothing", () => {
+test("a follower behind the compacted log receives a snapshot, and its watchers miss no events", () => {
   const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10, chunksInFlightMax: 2 } });
   const behind = followerOf(cluster);
   const stream = behind.replica.watchable.openStream();
@@ -73,7 +73,7 @@ test("a follower that missed more than the log keeps gets the leader's store, an
   assert.equal(valueAt(behind, "after"), "wards");
 });
 
-test("a follower whose new store is ahead of its log reports all that it has applied as committed", () => {
+test("a follower whose installed store is ahead of its log reports its applied index as the commit index", () => {
   const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
   const behind = followerOf(cluster);
   cluster.cutOff(behind.id);
@@ -85,7 +85,7 @@ test("a follower whose new store is ahead of its log reports all that it has app
   assert.equal(replica.commitIndex, replica.appliedIndex);
 });
 
-test("a late chunk of another store does not replace the one that Raft has just accepted", () => {
+test("a stale StoreChunk from another transfer does not replace the snapshot that Raft has just accepted", () => {
   const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
   const behind = followerOf(cluster);
   cluster.cutOff(behind.id);
@@ -109,7 +109,7 @@ test("a late chunk of another store does not replace the one that Raft has just 
   assert.deepEqual([together > 0, cluster.storesTakenOver > 0], [true, true]);
 });
 
-test("without a leader proposals and reads wait; a proposal that no leader received can be withdrawn", () => {
+test("proposals and reads wait for a leader, and an unsent proposal can be withdrawn", () => {
   const cluster = started();
   const [one, two, three] = cluster.up;
   assert.ok(one !== undefined && two !== undefined && three !== undefined);
@@ -138,7 +138,7 @@ test("without a leader proposals and reads wait; a proposal that no leader recei
   assert.equal(valueAt(one, "b"), undefined);
 });
 
-test("what a lost leader did not pass on is proposed again, exactly once", () => {
+test("a proposal forwarded to a partitioned leader is proposed again and applied exactly once", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const follower = followerOf(cluster);
@@ -156,7 +156,7 @@ test("what a lost leader did not pass on is proposed again, exactly once", () =>
   assert.equal(follower.replica.watchable.store.revision, 2, "one put makes one revision");
 });
 
-test("a former leader applies the entries that have replaced its own", () => {
+test("a former leader applies the new leader's entries instead of its own overwritten entries", () => {
   const cluster = started();
   const former = leaderOf(cluster);
   cluster.cutOff(former.id);
@@ -190,7 +190,7 @@ test("a follower applies a committed entry only when its own log has it on disk"
   assert.deepEqual([follower.replica.commitIndex, follower.replica.appliedIndex], [index, lastIndex]);
 });
 
-test("above its quota a member raises the alarm: puts are refused until it is disarmed, deletions are not", () => {
+test("exceeding the quota raises NOSPACE, which rejects puts but not deletions until it is disarmed", () => {
   const cluster = started({ limits: { quotaBytes: 20_000 } });
   const leader = leaderOf(cluster);
   for (let number = 0; number < 20; number++) {
@@ -216,14 +216,14 @@ test("above its quota a member raises the alarm: puts are refused until it is di
   requireSameStores(cluster);
 });
 
-test("a put that would go beyond the quota is refused before it does", () => {
+test("a put is rejected if it would exceed the quota", () => {
   const cluster = started({ limits: { quotaBytes: 5000 } });
   const leader = leaderOf(cluster);
   assert.equal(tryPut(cluster, leader, "first"), "applied");
   assert.equal(tryPut(cluster, leader, "second"), "no-space");
 });
 
-test("a member that runs out of memory stops the cluster's puts, also if it only follows", () => {
+test("a follower that reaches its memory limit raises NOSPACE, which blocks puts on the whole cluster", () => {
   const cluster = new Cluster({ seed: 1, voters: 3, ownLimits: { 3: { memoryBytesMax: 33_000 } } });
   const small = cluster.host(3n);
   cluster.start();
@@ -242,7 +242,7 @@ test("a member that runs out of memory stops the cluster's puts, also if it only
   const alarm = { memberId: 3n, type: "nospace" } as const;
   resultOf(cluster.propose(leader, { type: "alarm", action: "deactivate", alarm }));
   cluster.run(3000);
-  assert.equal(tryPut(cluster, leader, "more"), "no-space", "it has no more memory than before");
+  assert.equal(tryPut(cluster, leader, "more"), "no-space", "the member is still out of memory");
   const deleteAll = { type: "delete-range", request: { key: bytes("k"), rangeEnd: bytes("l") } } as const;
   small.turn((replica, now) => assert.deepEqual(replica.propose(deleteAll, now), { refused: "too-many-deletions" }));
   resultOf(cluster.propose(small, { type: "delete-range", request: { key: bytes("k2"), rangeEnd: bytes("k21") } }));
@@ -266,7 +266,7 @@ function tryPut(cluster: Cluster, host: Host, key: string): string {
   return "refused" in result ? result.refused : "applied";
 }
 
-test("leadership is handed over on request", () => {
+test("transferLeadership moves leadership to a follower, and rejects invalid requests", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const target = followerOf(cluster);
@@ -277,7 +277,7 @@ test("leadership is handed over on request", () => {
   cluster.until(() => cluster.leader === target, { what: "the new leader" });
 });
 
-test("too much, and too large, is refused before it enters the log", () => {
+test("oversized proposals and proposals beyond pendingProposalsMax are rejected before they enter the log", () => {
   const cluster = started({ limits: { pendingProposalsMax: 3 } });
   const host = followerOf(cluster);
   host.turn((replica, now) => {
@@ -289,7 +289,7 @@ test("too much, and too large, is refused before it enters the log", () => {
   });
 });
 
-test("a forwarded proposal enters the log once, and only in the term that its sender thinks of", () => {
+test("the leader appends a forwarded proposal at most once, and only in the term in which it was sent", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const { replica } = leader;
@@ -314,14 +314,14 @@ test("a forwarded proposal enters the log once, and only in the term that its se
   const appends = (messages: readonly PeerMessage[]) =>
     messages.flatMap((message) => (message.type === "AppendEntries" ? message.entries : []));
   assert.equal(appends(answersTo(5)).length, 2, "one entry to each of two followers");
-  assert.equal(appends(answersTo(5)).length, 0, "the same a second time");
-  assert.equal(appends(answersTo(4)).length, 0, "one that comes late");
+  assert.equal(appends(answersTo(5)).length, 0, "a duplicate batch is ignored");
+  assert.equal(appends(answersTo(4)).length, 0, "a stale batch is ignored");
   const [refused] = refusals(answersTo(9, term - 1));
   assert.ok(refused?.type === "ProposalsRefused");
   assert.deepEqual([refused.batch, refused.term, refused.refusals], [9, term - 1, [{ id: 9, reason: "not-leader" }]]);
 });
 
-test("a leader that has restarted does not refuse what it may have appended before", () => {
+test("a restarted leader does not reject a forwarded proposal that it may already have appended", () => {
   const cluster = started();
   const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
   const id = { member: follower.id, incarnation: 77 };
@@ -343,7 +343,7 @@ test("a leader that has restarted does not refuse what it may have appended befo
   assert.ok(!types.includes("ProposalsRefused"), "the origin would propose it again");
 });
 
-test("what no member sends changes neither the term nor the log", () => {
+test("a peer message with an impossible term or an invalid command changes neither the term nor the log", () => {
   const cluster = started();
   const { replica, id, now } = followerOf(cluster);
   const ends = { from: nodeIdOf(leaderOf(cluster).id), to: nodeIdOf(id) };
@@ -359,7 +359,7 @@ test("what no member sends changes neither the term nor the log", () => {
   requireSameStores(cluster);
 });
 
-test("a refusal of an earlier attempt does not make a proposal go out a second time", () => {
+test("a duplicate ProposalsRefused message does not cause a proposal to be sent again", () => {
   const cluster = started();
   const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
   const { replica } = follower;
@@ -387,10 +387,10 @@ test("a refusal of an earlier attempt does not make a proposal go out a second t
   assert.equal(sent().length, 1);
   replica.receive(refusal, follower.now);
   replica.tick(follower.now);
-  assert.equal(sent().length, 0, "the refusal speaks of the first attempt");
+  assert.equal(sent().length, 0, "the rejection refers to the first attempt");
 });
 
-test("a store that is missing, or that lost what was durable, is refused", () => {
+test("a member fails to start with a CorruptionError if its store is missing", () => {
   const cluster = started({ voters: 1, limits: { snapshotCount: 10, keepEntries: 2 } });
   const host = leaderOf(cluster);
   for (let number = 0; number < 40; number++) {
@@ -403,7 +403,7 @@ test("a store that is missing, or that lost what was durable, is refused", () =>
   assert.throws(() => host.start(), { name: "CorruptionError", message: /^store-1: the store is missing/ });
 });
 
-test("a watcher that lags reads on as soon as its client has taken what it had, not with the next tick", () => {
+test("a lagging watcher resumes as soon as its client drains the stream, without waiting for a tick", () => {
   const cluster = started({ voters: 1, limits: { watchStreamBytesMax: 1 } });
   const leader = leaderOf(cluster);
   for (let number = 0; number < 50; number++) cluster.propose(leader, put("k", String(number)));

@@ -9,7 +9,7 @@ const put = (key: string) =>
 
 for (const hasLog of [true, false]) {
   const version = hasLog ? "" : " by version 0.1.0";
-  test(`a member that was forgotten when the others were restored${version} is sent the data`, () => {
+  test(`an empty member receives the data of peers that were restored from a backup${version}`, () => {
     const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false });
     const forgotten = cluster.host(1n);
     const restored = [cluster.host(2n), cluster.host(3n)];
@@ -33,7 +33,7 @@ for (const hasLog of [true, false]) {
   });
 }
 
-test("an older version can't join members that were restored with authentication on", () => {
+test("restoring with auth enabled sets cluster version 3, which keeps older members out", () => {
   const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false });
   const addUsers = (store: ConstructorParameters<typeof AuthState>[0]): void => {
     const auth = new AuthState(store);

@@ -52,5 +52,5 @@ export function valueAt(host: Host, key: string): string | undefined {
 export function requireSameStores(cluster: Cluster): void {
   cluster.converge();
   const hashes = cluster.up.map(({ replica }) => replica.watchable.store.hash());
-  assert.equal(new Set(hashes).size, 1, "all members hold the same");
+  assert.equal(new Set(hashes).size, 1, "all members have the same store hash");
 }

@@ -36,7 +36,7 @@ function changeLeader(cluster: Cluster, other: Host): Host {
   return next;
 }
 
-test("an entry of a member's earlier process is not taken for its pending proposal of the same number", () => {
+test("an entry from a member's previous incarnation does not complete a proposal with the same number", () => {
   const cluster = started();
   const follower = followerOf(cluster);
   const { id, message, outcomes } = forward(follower);
@@ -47,7 +47,7 @@ test("an entry of a member's earlier process is not taken for its pending propos
   assert.deepEqual([valueAt(follower, "earlier"), valueAt(follower, "own"), outcomes], ["1", undefined, []]);
 });
 
-test("a refusal for a member's earlier process doesn't end its pending proposal of the same number", () => {
+test("a rejection for a member's previous incarnation does not fail a proposal with the same number", () => {
   const follower = followerOf(started());
   const { id, message } = forward(follower);
   const { from, to, term, batch } = message;
@@ -61,10 +61,10 @@ test("a refusal for a member's earlier process doesn't end its pending proposal 
   assert.deepEqual(outcomesAfterRefusal(message.incarnation), ["refused"]);
 });
 
-test("an answer about a lease for a member's earlier process doesn't answer its request of the same number", () => {
+test("a lease response for a member's previous incarnation does not complete a request with the same number", () => {
   const cluster = started();
   const follower = followerOf(cluster);
-  const id = follower.replica.leaseKeepAlive(5n, follower.now) ?? assert.fail("the request is refused");
+  const id = follower.replica.leaseKeepAlive(5n, follower.now) ?? assert.fail("the request was rejected");
   const asked = follower.replica.takeEffects(follower.now).messages.find((one) => one.type === "LeasesAsked");
   assert.ok(asked !== undefined);
   const answersAfter = (incarnation: number) => {
@@ -75,7 +75,7 @@ test("an answer about a lease for a member's earlier process doesn't answer its 
   assert.deepEqual([answersAfter(asked.incarnation + 1), answersAfter(asked.incarnation)], [0, 1]);
 });
 
-test("a former leader does not refuse a late copy of a proposal that it has appended", () => {
+test("a former leader does not reject a delayed duplicate of a proposal that it has appended", () => {
   const cluster = started();
   const [former, follower] = [leaderOf(cluster), followerOf(cluster)];
   const { message } = forward(follower);
@@ -88,7 +88,7 @@ test("a former leader does not refuse a late copy of a proposal that it has appe
   assert.ok(!types.includes("ProposalsRefused"), "the origin would propose it again");
 });
 
-test("a proposal that a later leader's snapshot may contain ends as indeterminate, and is applied once", () => {
+test("a proposal that may be in a new leader's snapshot is reported as indeterminate and is not retried", () => {
   const cluster = started({ limits: { snapshotCount: 20, keepEntries: 2 } });
   const follower = followerOf(cluster);
   const { message, outcomes } = forward(follower);

@@ -42,11 +42,11 @@ function createsSegment(work: Work | undefined): boolean {
   return Array.isArray(work?.operations) && work.operations.some(({ length }) => length === SEGMENT_BYTES);
 }
 
-test("appends wait for the spare segment on a disk that is nearly full", () => {
+test("WAL appends wait for the preallocated segment if the disk is nearly full", () => {
   assert.equal(segmentsBesideTheSpare(4 * MIB + 2 * SEGMENT_BYTES), 0);
 });
 
-test("appends don't wait for it on a disk with room", () => {
+test("WAL appends do not wait for the preallocated segment if the disk has enough free space", () => {
   assert.ok(segmentsBesideTheSpare(100 * MIB) > 0);
 });
 
@@ -69,7 +69,7 @@ function largestBacklog(freeBytes: number): number {
   return backlog;
 }
 
-test("a follower keeps its log close to its store only if its disk is nearly full", () => {
+test("a follower limits how far its log gets ahead of its store only if its disk is nearly full", () => {
   assert.ok(largestBacklog(50 * MIB) < 20);
   assert.ok(largestBacklog(1000 * MIB) > 20);
 });

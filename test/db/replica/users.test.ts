@@ -32,7 +32,7 @@ const LOSSES: readonly (readonly [loss: AuthChange, refused: string])[] = [
 ];
 
 for (const [loss, refused] of LOSSES) {
-  test(`after ${loss.type} a write is refused, also through a member that hasn't heard of it`, () => {
+  test(`after ${loss.type}, the user's write is rejected even if it is proposed through a lagging member`, () => {
     const cluster = started();
     const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
     for (const each of USERS) change(cluster, leader, each);
@@ -47,7 +47,7 @@ for (const [loss, refused] of LOSSES) {
     assert.equal(
       follower.replica.auth.checkAuthorization(late),
       undefined,
-      "the follower still believes in the permission",
+      "the follower has not applied the change yet",
     );
     assert.deepEqual(resultOf(cluster.propose(follower, late)), { refused });
     cluster.converge();
@@ -79,14 +79,14 @@ function withSecondRoot(): { readonly cluster: Cluster; readonly leader: Host; r
 
 const LOST: AuthChange = { type: "user-revoke", user: "ben", role: "root" };
 
-test("a user that lost the role root changes no members or alarms, even through a lagging member", () => {
+test("a user who lost the root role cannot change members or alarms, even through a lagging member", () => {
   const { cluster, leader, ben } = withSecondRoot();
   const follower = followerOf(cluster);
   const members = leader.replica.members();
   cluster.cutOff(follower.id);
   change(cluster, leader, LOST);
   cluster.heal();
-  assert.equal(follower.replica.auth.refusalUnlessRoot(ben), undefined, "the follower still believes in the role");
+  assert.equal(follower.replica.auth.refusalUnlessRoot(ben), undefined, "the follower has not applied the change");
   for (const command of ROOT_WORK)
     assert.deepEqual(resultOf(cluster.propose(follower, { ...command, by: ben })), { refused: "permission-denied" });
   cluster.converge();
@@ -96,7 +96,7 @@ test("a user that lost the role root changes no members or alarms, even through 
   }
 });
 
-test("a change of the members is refused while the leader has not applied a change of users before it", () => {
+test("a membership change is rejected while the leader has an unapplied auth change", () => {
   const { cluster, leader, ben } = withSecondRoot();
   const outcomes: ProposalOutcome[] = [];
   const propose = (command: MemberCommand): void =>
@@ -119,7 +119,7 @@ test("a change of the members is refused while the leader has not applied a chan
   assert.ok(!("refused" in resultOf(cluster.propose(leader, { ...removal, by: root }))));
 });
 
-test("a member that restarts alone has every change of users that it acknowledged", () => {
+test("a member that restarts without a quorum has every auth change that it acknowledged", () => {
   const rotation = { type: "rotate-token-key", tokenKey: bytes("another key") } as const;
   for (const [at, last] of [[], [rotation], ...LOSSES.map(([loss]) => [loss])].entries()) {
     const cluster = started();

@@ -11,7 +11,7 @@ import { OPTIONS, openOn } from "./workload.ts";
 const SEED = process.env["KEELSON_SEED"] ?? "crash-1";
 const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- wal/crash`;
 
-test("a crash at every effect boundary loses nothing that was acknowledged", () => {
+test("the WAL loses no acknowledged write in a crash between any two disk operations", () => {
   const counts = { boundaries: 0, crashes: 0, torn: 0, snapshots: 0, again: 0 };
   const life = new Life(new CrashDisk(), {
     prng: new Prng(`${SEED}/life`),
@@ -61,7 +61,7 @@ function crashAndJudge(
   }
 }
 
-test("an empty directory becomes a log, whatever part of its making survives", () => {
+test("the WAL opens after a crash at any point during its creation", () => {
   for (const kind of CRASH_CLASSES) {
     const disk = new CrashDisk();
     openOn(disk, (operation) => {

@@ -51,7 +51,7 @@ const DAMAGES: Readonly<Record<string, (bytes: Uint8Array, at: number, prng: Prn
   "cut off": (bytes, at) => bytes.slice(0, at),
 };
 
-test("damage at rest, in any sector of any file, is found or does no harm", () => {
+test("corruption in any sector of any WAL file is either detected or harmless", () => {
   const life = lived(150);
   const counts = { refused: 0, right: 0 };
   for (const name of life.disk.list()) {
@@ -73,7 +73,7 @@ test("damage at rest, in any sector of any file, is found or does no harm", () =
   assert(counts.refused > 20 && counts.right > 20, JSON.stringify(counts));
 });
 
-test("a damaged record with another behind it is refused, although no mark says that it was synced", () => {
+test("a corrupt WAL record before a valid record is reported as corruption, even beyond the synced mark", () => {
   const disk = new CrashDisk();
   const { wal } = openOn(disk, (operation) => disk.run(operation));
   const name = "0000000000000001.wal";
@@ -96,7 +96,7 @@ test("a damaged record with another behind it is refused, although no mark says 
   }
 });
 
-test("a file that is missing is noticed, or was not needed", () => {
+test("a missing WAL file is either detected or not needed for recovery", () => {
   const life = lived(150);
   const outcomes = life.disk.list().map((name) => {
     const disk = life.disk.copy();
@@ -106,7 +106,7 @@ test("a file that is missing is noticed, or was not needed", () => {
   assert(outcomes.includes(true));
 });
 
-test("an operation that fails ends the log for good, and nothing acknowledged is lost", () => {
+test("a failed disk operation stops the WAL with a StorageError and loses no acknowledged write", () => {
   const faults: readonly OperationFault[] = ["EIO", "ENOSPC", "short write"];
   for (const fault of faults) {
     for (let failing = 1; failing <= 120; failing++) {
@@ -128,7 +128,7 @@ test("an operation that fails ends the log for good, and nothing acknowledged is
   }
 });
 
-test("after a failure nothing is written any more", () => {
+test("the WAL rejects all writes after a storage failure", () => {
   const disk = new CrashDisk();
   const { wal } = openOn(disk, (operation) => disk.run(operation));
   const error = wal.fail(new Error("sync: EIO"));
@@ -137,7 +137,7 @@ test("after a failure nothing is written any more", () => {
   assert.throws(() => wal.background({ isMarkDue: true }), StorageError);
 });
 
-test("the files of another member or cluster are refused by name", () => {
+test("opening another member's WAL fails with an error that names both members", () => {
   const { disk } = lived(20);
   const other = { ...OPTIONS, identity: { ...IDENTITY, memberId: 3n } };
   assert.throws(
@@ -146,7 +146,7 @@ test("the files of another member or cluster are refused by name", () => {
   );
 });
 
-test("garbage in place of a file gives a typed error", () => {
+test("random bytes in a WAL file cause only CorruptionError or IncompatibleError", () => {
   const prng = new Prng(`${SEED}/garbage`);
   const { disk } = lived(60);
   for (let round = 0; round < 300; round++) {

@@ -34,7 +34,7 @@ test("the data directory of format version 1 is recovered unchanged", () => {
   assert.equal(recovered.tornBytes, 0);
 });
 
-test("the record that docs/internals/storage-format.md explains is one of this directory", () => {
+test("the example record in docs/internals/storage-format.md matches the version 1 WAL fixture", () => {
   const page = readFileSync(path.join(import.meta.dirname, "../../../docs/internals/storage-format.md"), "utf8");
   const example = /```\n(54000000 .*?)```/s.exec(page)?.[1] ?? "";
   const bytes = example.replaceAll(/ {2,}.*$/gm, "").replaceAll(/\s/g, "");
@@ -42,7 +42,7 @@ test("the record that docs/internals/storage-format.md explains is one of this d
   assert.equal(bytes, segment.toString("hex", 0x400, 0x474));
 });
 
-test("a newer format version is refused by name", () => {
+test("a WAL with a newer format version is rejected with an error that names both versions", () => {
   const disk = fixture();
   const bytes = disk.read("synced");
   assert(bytes !== undefined);

@@ -142,7 +142,7 @@ export function judge(recovered: Recovered, { acknowledged, written, snapshots, 
     const originals = [snapshots.get(index), ...installed].filter((each) => each?.lastIncludedIndex === index);
     assert(
       originals.some((each) => sameSnapshot(each, snapshot)),
-      `the snapshot of ${index} is what was saved`,
+      `the snapshot of ${index} matches the saved snapshot`,
     );
   }
   assert(
@@ -153,9 +153,9 @@ export function judge(recovered: Recovered, { acknowledged, written, snapshots, 
   const commitIndex = hardState?.commitIndex ?? 0;
   assert(
     commitIndex <= last && commitIndex >= (hardState === undefined ? 0 : index),
-    "the commit index lies in the log",
+    "the commit index is within the log",
   );
-  assert(commitIndex <= Math.max(written.hardState?.commitIndex ?? 0, index), "no commit index is invented");
+  assert(commitIndex <= Math.max(written.hardState?.commitIndex ?? 0, index), "the commit index was written");
 }
 
 /** Returns the model with the entries up to `index` replaced by the local snapshot at that index. */

@@ -47,7 +47,7 @@ const DAMAGES: Readonly<Record<string, (bytes: Uint8Array, prng: Prng) => void>>
   },
 };
 
-test("a log whose end is damaged, from any sector on: refused below the mark, repaired above", () => {
+test("a corrupt WAL tail is an error if it starts before the synced mark, and is truncated otherwise", () => {
   const { disk, ends } = busyLog();
   const endOfMarked = ends[MARKED - 1] ?? 0;
   const endOfAll = ends[WRITTEN - 1] ?? 0;
@@ -74,7 +74,7 @@ test("a log whose end is damaged, from any sector on: refused below the mark, re
   assert(counts.refused > 5 && counts.repaired > 5, JSON.stringify(counts));
 });
 
-test("a mark that a killed process left unsynced survives a power loss during the next one", () => {
+test("the WAL survives a kill during one synced mark update followed by a power loss during the next", () => {
   const { disk } = busyLog();
   const run = disk.run.bind(disk);
   const writeMark = (wal: Wal) => {
@@ -99,14 +99,14 @@ test("a mark that a killed process left unsynced survives a power loss during th
   }
 });
 
-test("the mark doesn't cover a record that is still being written", () => {
+test("the WAL's synced mark doesn't cover a record that is still being written", () => {
   const { disk } = busyLog();
   const run = disk.run.bind(disk);
   const { wal } = openOn(disk, run);
   const appendAt = (index: number) =>
     wal.append([{ snapshot: undefined, entries: [{ index, term: 1, type: "no-op" }], hardState: undefined }]);
   perform(appendAt(WRITTEN + 1), run);
-  appendAt(WRITTEN + 2); // the power fails before the disk gets to it
-  perform(wal.background({ isMarkDue: true }) ?? assert.fail("the mark isn't raised"), run);
+  appendAt(WRITTEN + 2); // the power fails before this append is written
+  perform(wal.background({ isMarkDue: true }) ?? assert.fail("the mark was not advanced"), run);
   assert.equal(Wal.open(disk, OPTIONS).recovered.entries.length, WRITTEN + 1);
 });

@@ -10,7 +10,7 @@ const FIRST_SEGMENT = "0000000000000001.wal";
 /** These fill more than two segments. */
 const ENTRIES_PER_ROUND = 10;
 
-test("segments are removed only when the record that names their snapshots is durable", () => {
+test("WAL segments are deleted only after the record of the snapshots that replace them is durable", () => {
   const disk = new CrashDisk();
   const run = disk.run.bind(disk);
   const { wal } = openOn(disk, run);

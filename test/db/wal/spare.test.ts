@@ -14,7 +14,7 @@ function entryAt(index: number, bytes = 3000): Batch {
   return { snapshot: undefined, entries: [{ index, term: 1, type: "command", command }], hardState: undefined };
 }
 
-test("the next segment is prepared only when the one before has its name: every place between two operations keeps every entry", () => {
+test("preallocating the next WAL segment at any point during an append loses no entries", () => {
   for (let place = 0; place < 5; place++) {
     const disk = new CrashDisk();
     const run = (operation: DiskOperation): void => disk.run(operation);
@@ -38,7 +38,7 @@ test("the next segment is prepared only when the one before has its name: every 
   }
 });
 
-test("a segment is deleted only once the next one's name is durable: no power loss takes the whole log", () => {
+test("an obsolete WAL segment is deleted only after the next segment's directory entry is durable", () => {
   const prng = new Prng("a segment goes");
   const disk = new CrashDisk();
   const run = (operation: DiskOperation): void => disk.run(operation);
@@ -58,7 +58,7 @@ test("a segment is deleted only once the next one's name is durable: no power lo
   assert(!disk.list().includes("0000000000000001.wal"), `obsolete segments are gone: ${disk.list()}`);
 });
 
-test("the room for a segment stays reserved while an append creates it", () => {
+test("the disk space for a WAL segment stays reserved while an append creates the segment", () => {
   const disk = new CrashDisk();
   const run = (operation: DiskOperation): void => disk.run(operation);
   const { wal } = openOn(disk, run);
@@ -71,5 +71,5 @@ test("the room for a segment stays reserved while an append creates it", () => {
     assert.deepEqual([reserved, wal.reserveBytes], [wal.nextSegmentBytes, 0]);
     return;
   }
-  assert.fail("no append began a segment");
+  assert.fail("no append created a segment");
 });
