@@ -1,5 +1,5 @@
-// Violations of the paper's assumptions: wiped disks, members of another cluster, messages that no member sends. No
-// message ends a node, and the leader says what is wrong.
+// Tests violations of the Raft paper's assumptions: wiped disks, members of another cluster and invalid messages. No
+// message may crash a node, and the leader must report the problem.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
@@ -36,7 +36,7 @@ class Cluster {
     }
   }
 
-  /** Who leads, after so many commands more. */
+  /** Proposes `count` commands, and returns the leader. */
   write(count: number): TestReplica {
     for (let written = 0; written < count; written++) {
       const { leader } = this;

@@ -1,4 +1,5 @@
-// A follower whose committed log is no part of its leader's, because a majority was restored from older disks.
+// Tests how a follower detects that its committed log has diverged ("forked") from the leader's log. This can happen if
+// a majority is restored from older disks.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type InitialState, type Message, membershipOf, RaftNode } from "../../../src/raft/index.ts";
@@ -6,7 +7,7 @@ import { type InitialState, type Message, membershipOf, RaftNode } from "../../.
 const membership = membershipOf(["A", "B", "C"]);
 const FROM_LEADER = { from: "A", to: "C", term: 3 };
 
-/** C has committed an entry of each term, and follows A in term 3. They agree on the first entry. */
+/** Returns node C as a follower of A in term 3, with committed entries of these terms. Both logs agree on entry 1. */
 function follower(terms: number[], past: Partial<InitialState> = {}): RaftNode {
   const entries = terms.map((term, at) => ({ type: "no-op" as const, index: at + 1, term }));
   const hardState = { currentTerm: 3, votedFor: undefined, commitIndex: terms.length };
@@ -21,7 +22,7 @@ function heartbeat(prevLogIndex: number, prevLogTerm: number): Message {
   return { type: "AppendEntries", ...FROM_LEADER, prevLogIndex, prevLogTerm, ...rest };
 }
 
-/** Whether a read is served if the leader answers with this index. */
+/** Returns whether the node serves a read when the leader responds with this read index. */
 function serves(node: RaftNode, readIndex: number): boolean {
   node.readIndex("read", 2);
   const asked = node.ready();

@@ -1,12 +1,12 @@
-// Dissertation §6.4.1: reads under a leader lease, without a message. The lease counts from the time of sending, by the
-// clock.
+// Dissertation §6.4.1: a leader with a lease serves reads without sending messages. The lease is measured by the clock,
+// from the time at which the acknowledged message was sent.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";
 import { accepted, append, friendlyAnswer, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
 import { elect, leader, type Setup, settle, TestReplica } from "./test-replica.ts";
 
-// Followers protect a leader for (10 - 1) * 100 ms; with 10 % of drift a lease lasts 810 ms.
+// Followers ignore vote requests for (10 - 1) * 100 ms after a heartbeat. Allowing for 10% clock drift leaves 810 ms.
 const LEASE_MS = 810;
 
 function leaseholder(setup: Setup = {}): TestReplica {

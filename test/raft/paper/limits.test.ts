@@ -1,11 +1,11 @@
-// Every limit of RaftConfig: what is at the limit passes, what is beyond does not, and nothing gets stuck.
+// Tests each limit in RaftConfig at its boundary, and checks that no limit can stall replication.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { membershipOf, type RaftConfig, RaftNode, raftConfig } from "../../../src/raft/index.ts";
 import { accepted, append, bytes, log, one, only, pastOf, refused } from "./messages.ts";
 import { elect, leader, settle, TestReplica } from "./test-replica.ts";
 
-// A command of 6 bytes counts 30.
+// With the per-entry overhead, a 6-byte command counts as 30 bytes.
 const COMMAND = "6bytes";
 
 function toB(replica: TestReplica, send: () => void) {

@@ -1,4 +1,4 @@
-// §5.3: log replication, as a follower receives it and as a leader drives it.
+// §5.3: log replication, on both the leader and the followers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AppendEntries, AppendEntriesResponse } from "../../../src/raft/index.ts";

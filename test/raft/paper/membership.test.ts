@@ -1,4 +1,4 @@
-// §6 and dissertation §4: changes of the membership, one server at a time or through a joint configuration.
+// §6 and dissertation §4: membership changes, either one server at a time or through joint consensus.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changeMembership, type Entry, type MembershipChange, membershipOf } from "../../../src/raft/index.ts";

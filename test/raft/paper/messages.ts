@@ -1,5 +1,4 @@
-// The messages and logs that the tests speak of: a few words make a whole message, and pick the expected one out of
-// many.
+// Helpers that build Raft messages and logs with default values, and that select messages from a node's output.
 import assert from "node:assert/strict";
 import type {
   AppendEntries,
@@ -18,18 +17,18 @@ export function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** A log with these terms from `from` on, every entry a command. */
+/** Returns one command entry for each term in `terms`, starting at index `from`. */
 export function log(terms: readonly number[], from = 1): Entry[] {
   return terms.map((term, at) => ({ type: "command", command: bytes(`${from + at}@${term}`), index: from + at, term }));
 }
 
-/** The past of a node with this log, whose term is the last entry's unless said otherwise. */
+/** Returns the persistent state of a node with this log. The current term defaults to the last entry's term. */
 export function pastOf(terms: readonly number[], hardState: Partial<HardState> = {}): Omit<InitialState, "membership"> {
   const currentTerm = terms.at(-1) ?? 0;
   return { entries: log(terms), hardState: { currentTerm, votedFor: undefined, commitIndex: 0, ...hardState } };
 }
 
-/** An AppendEntries from B to A that carries the entries after `prev` of a leader's log with these terms. */
+/** Builds an AppendEntries. By default, it is an empty message from B to A. */
 export function append(fields: Partial<AppendEntries> & { term: number }): AppendEntries {
   const proof = { leaderCommit: 0, replyWanted: true, sentAt: 0, round: 0 };
   return {
@@ -53,7 +52,7 @@ export function preVote(fields: Partial<PreVote> & { term: number }): PreVote {
   return { type: "PreVote", from: "B", to: "A", lastLogIndex: 0, lastLogTerm: 0, ...fields };
 }
 
-/** The answer of a follower that has every entry the leader believes it has. */
+/** Builds a successful response to an AppendEntries. */
 export function accepted(message: AppendEntries, fields: Partial<AppendEntriesResponse> = {}): AppendEntriesResponse {
   const { from, to, term, sentAt, round, prevLogIndex, entries } = message;
   const envelope = { type: "AppendEntriesResponse", from: to, to: from, term, sentAt, round } as const;
@@ -61,13 +60,13 @@ export function accepted(message: AppendEntries, fields: Partial<AppendEntriesRe
   return { ...envelope, success: true, matchIndex, conflictIndex: 0, conflictTerm: 0, ...fields };
 }
 
-/** The answer of a follower whose log ends at `lastIndex` in `lastTerm`, before what the message builds on. */
+/** Builds the rejection from a follower whose log ends at `lastIndex` and `lastTerm`. */
 export function refused(message: AppendEntries, end: { lastIndex: number; lastTerm: number }): AppendEntriesResponse {
   const conflict = { conflictIndex: end.lastIndex, conflictTerm: end.lastTerm };
   return accepted(message, { success: false, matchIndex: message.prevLogIndex, ...conflict });
 }
 
-/** What a peer with the same log, and no better leader, answers; undefined if it stays silent. */
+/** Returns the response of a peer that accepts every request, or undefined if the message needs no response. */
 export function friendlyAnswer(message: Message): Message | undefined {
   const envelope = { from: message.to, to: message.from, term: message.term };
   switch (message.type) {
@@ -84,12 +83,12 @@ export function friendlyAnswer(message: Message): Message | undefined {
   }
 }
 
-/** The messages of one type, typed. */
+/** Returns the messages of the given type. */
 export function only<Type extends Message["type"]>(messages: readonly Message[], type: Type) {
   return messages.filter((message): message is Extract<Message, { type: Type }> => message.type === type);
 }
 
-/** The only message of the type to `to` (or to any peer). */
+/** Asserts that there is exactly one message of this type (to `to`, if given), and returns it. */
 export function one<Type extends Message["type"]>(messages: readonly Message[], type: Type, to?: NodeId) {
   const found = only(messages, type).filter((message) => to === undefined || message.to === to);
   const [message] = found;

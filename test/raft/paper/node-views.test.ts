@@ -1,5 +1,4 @@
-// The node's read-only views for its host: snapshots to be written, refusals to expect, and the leader according to the
-// clock.
+// Tests RaftNode's read-only queries: snapshot metadata, membership change validation, log access and the leader lease.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MembershipChange, membershipOf, type SliceBounds } from "../../../src/raft/index.ts";

@@ -17,7 +17,7 @@ function receivers(messages: readonly Message[]): string[] {
   return [...new Set(messages.map((message) => message.to))].sort();
 }
 
-/** Two of three questions get no answer. */
+/** Simulates a lossy network, on which two of every three requests get no response. */
 function loseMuch(replica: TestReplica): void {
   for (let at = 0; at < 20; at++) {
     replica.propose(`lossy ${at}`);

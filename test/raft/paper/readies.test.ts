@@ -1,4 +1,4 @@
-// The contract of a Ready: what is in it, in which order Readys are confirmed, and what may wait for a sync.
+// Tests the Ready contract: a Ready's contents, the order of confirmations, and which writes need an fsync.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { membershipOf, RaftNode, type Ready } from "../../../src/raft/index.ts";

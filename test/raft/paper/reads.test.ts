@@ -151,7 +151,7 @@ test("dissertation §6.4 learners confirm no round", () => {
   assert.deepEqual(replica.reads, []);
 });
 
-/** The leader's answer to the read that a follower has just forwarded. */
+/** Builds the leader's response to the read that a follower has just forwarded. */
 function answerTo(messages: readonly Message[], readIndex: number): Message {
   return { ...one(messages, "ReadIndexRequest", "B"), type: "ReadIndexResponse", from: "B", to: "A", readIndex };
 }

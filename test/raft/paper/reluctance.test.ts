@@ -1,4 +1,5 @@
-// An addition to the paper: a node that shouldn't lead steps down, and leaves elections to others.
+// An addition to the paper: a node that should not lead, for example because its disk is slow, can step down and be
+// marked as "reluctant". A reluctant node still votes, but gives other nodes the chance to campaign first.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { append, one, only, requestVote } from "./messages.ts";

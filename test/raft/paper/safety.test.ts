@@ -1,4 +1,4 @@
-// §5.4: safety. Who may be elected, and what may be called committed.
+// §5.4: safety. Tests the election restriction and the rules for committing entries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { accepted, append, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";

@@ -1,4 +1,4 @@
-// §7: snapshots stand for the log before them, and are sent in chunks to followers that are too far behind.
+// §7: a snapshot replaces a prefix of the log, and is sent in chunks to followers that are too far behind.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type InstallSnapshot, type Message, membershipOf } from "../../../src/raft/index.ts";
@@ -13,7 +13,7 @@ function chunk(fields: Partial<InstallSnapshot> & { term: number }): InstallSnap
   return { type: "InstallSnapshot", from: "B", to: "A", ...snapshot, ...place, ...fields };
 }
 
-/** Leads, with `count` commands that only B acknowledged, and has compacted all of them but `keepEntries`. */
+/** Returns a leader with `count` commands that only B has acknowledged. All but `keepEntries` are compacted. */
 function leaderAheadOfC(
   count: number,
   { keepEntries = 0, ...setup }: Setup & { keepEntries?: number } = {},
@@ -24,7 +24,7 @@ function leaderAheadOfC(
   return replica;
 }
 
-/** C answers as a node that lost touch long ago: its log ends at index 1. */
+/** Makes C reject a heartbeat because its log ends at index 1. Returns the leader's resulting messages. */
 function refusalOfC(replica: TestReplica) {
   const heartbeat = only(replica.tick(4), "AppendEntries").findLast((message) => message.to === "C");
   assert.ok(heartbeat !== undefined);
@@ -323,7 +323,7 @@ test("§7 a snapshot of the same index as the present one is not taken either", 
   assert.equal(replica.status.firstIndex, 2);
 });
 
-/** Time passes, and only B answers; gives the latest message of the snapshot for C. */
+/** Advances time while only B responds, and returns the last InstallSnapshot message to C. */
 function chunkForC(replica: TestReplica, ticks: number): InstallSnapshot {
   const sent: Message[] = [];
   for (let tick = 0; tick < ticks; tick++) sent.push(...settle(replica, replica.tick(), ["B"]));
@@ -338,7 +338,7 @@ test("§7 a transfer under way is finished, however often the leader compacts an
   for (let last = chunks[0]; last !== undefined; last = chunks.at(-1)) {
     settle(replica, replica.propose("newer"), ["B"]);
     replica.node.compact({ index: replica.node.lastApplied, state: bytes("another state, as long") });
-    // Longer than resendTicks: the chunk is taken for lost and sent again before its answer comes.
+    // Wait longer than resendTicks, so that the chunk is resent before its response arrives.
     assert.equal(chunkForC(replica, 7).lastIncludedIndex, 6);
     const [next] = only(replica.step(friendlyAnswer(last) ?? last), "InstallSnapshot");
     if (next === undefined) break;
@@ -387,7 +387,7 @@ test("§7 compaction keeps what followers that answer still need, within catchUp
   assert.equal(keptFor(4), 0);
   assert.equal(keptFor(2), 2);
   assert.equal(keptFor(1), 3);
-  // A command of one byte counts 25.
+  // With the per-entry overhead, a one-byte command counts as 25 bytes.
   assert.equal(keptFor(1, { catchUpBytesMax: 75 }), 3);
   assert.equal(keptFor(1, { catchUpBytesMax: 74 }), 0);
 });

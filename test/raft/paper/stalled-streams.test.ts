@@ -1,10 +1,10 @@
-// A leader whose heartbeats arrive, while its streams lose the entries.
+// Tests a leader whose heartbeats reach its followers while the connections that carry its entries are stalled.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message, NodeId } from "../../../src/raft/index.ts";
 import { leader, type Setup, TestReplica } from "./test-replica.ts";
 
-/** A leads. Its streams to the `stuck` followers hold everything from the first entry on, until they are reopened. */
+/** A cluster led by A. The streams from A to the `stuck` followers block at the first message with entries. */
 class Cluster {
   readonly a: TestReplica;
   readonly nodes = new Map<NodeId, TestReplica>();
@@ -31,7 +31,7 @@ class Cluster {
     }
   }
 
-  /** Lets time pass. Then the streams are reopened, and lose what they held. */
+  /** Waits for `ticks`, and then reopens the streams, which drops the blocked messages. */
   reopenAfter(ticks: number): void {
     this.wait(ticks);
     this.#held = [];
@@ -42,7 +42,7 @@ class Cluster {
     for (let tick = 0; tick < ticks; tick++) this.send([...this.nodes.values()].flatMap((node) => node.tick()));
   }
 
-  /** The streams deliver what they hold. */
+  /** Delivers the blocked messages. */
   release(): void {
     const { stuck } = this;
     this.stuck = [];

@@ -1,4 +1,4 @@
-// §5.1: terms are a logical clock; and Figure 2's persistent state, which survives a crash.
+// Tests terms as a logical clock (§5.1), and the persistent state of Figure 2, which must survive a crash.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";

@@ -1,5 +1,5 @@
-// One node on a test bench: a shell in memory that does what Ready says, in order, and answers as well-behaved peers
-// would.
+// A test harness for one RaftNode. It processes each Ready against an in-memory disk, and can simulate the responses of
+// well-behaved peers.
 import assert from "node:assert/strict";
 import {
   durabilityPromisedBy,
@@ -21,7 +21,7 @@ import { bytes, friendlyAnswer } from "./messages.ts";
 
 const TICK_MS = 100;
 
-/** How a node is set up: by default node A of the voters A, B and C, at the very beginning. */
+/** Options for a test node. The default is node A, with voters A, B and C and no persistent state. */
 export interface Setup extends Partial<RaftConfig> {
   readonly voters?: readonly NodeId[];
   readonly learners?: readonly NodeId[];
@@ -31,9 +31,7 @@ export interface Setup extends Partial<RaftConfig> {
   readonly logger?: Logger;
 }
 
-/**
- * A node and its shell. Every input is followed by all the work that it brings; the messages of that work are returned.
- */
+/** Wraps a RaftNode. Each input method processes all resulting Readys, and returns the messages that were sent. */
 export class TestReplica {
   readonly node: RaftNode;
   readonly disk: { hardState: HardState; snapshot: Snapshot | undefined; entries: Entry[] };
@@ -52,7 +50,7 @@ export class TestReplica {
     return this.node.status();
   }
 
-  /** What a node that starts again after a crash would find. */
+  /** The persistent state that the node would recover after a crash. */
   get past(): Omit<InitialState, "membership"> {
     const { hardState, snapshot, entries } = this.disk;
     return { hardState, entries, ...(snapshot === undefined ? {} : { snapshot }) };
@@ -68,7 +66,7 @@ export class TestReplica {
     return this.drain();
   }
 
-  /** Ticks, a tick's time apart, and gives the messages of all of them. */
+  /** Advances the clock by `count` ticks, and returns all messages that were sent. */
   tick(count = 1): Message[] {
     const sent: Message[] = [];
     for (let done = 0; done < count; done++) {
@@ -101,7 +99,7 @@ export class TestReplica {
     return sent;
   }
 
-  /** Does the work of one Ready; checks that no message promises what is not durable. Returns the messages sent. */
+  /** Processes one Ready and returns its messages. Asserts that no message depends on state that is not yet durable. */
   carryOut(ready: Ready): Message[] {
     for (const message of ready.messages) this.#requireDurable(message);
     this.persist(ready);
@@ -136,7 +134,7 @@ export class TestReplica {
   }
 }
 
-/** Lets the peers in `from` answer until no message is left. The other peers are dead. Returns all messages sent. */
+/** Feeds the node responses from the peers in `from` (default: all) until it is idle. Returns all messages sent. */
 export function settle(replica: TestReplica, messages: readonly Message[], from?: readonly NodeId[]): Message[] {
   const all = [...messages];
   for (let at = 0; at < all.length; at++) {

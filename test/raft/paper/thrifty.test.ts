@@ -1,5 +1,5 @@
-// Thrifty replication: §5.3 with as few messages as a majority needs. The safety rules are the same; these are the
-// sentences of config.ts.
+// Tests thrifty replication, in which the leader sends new entries only to as many followers as a quorum needs. The
+// safety rules of §5.3 are unchanged. The behaviour is specified in src/raft/config.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AppendEntries, Message } from "../../../src/raft/index.ts";
@@ -145,7 +145,7 @@ test("thrifty: in a joint configuration both bare majorities get the entry at on
   const leaving = ["B", "C"].map((id) => ({ type: "remove", id }) as const);
   assert.equal(replica.node.proposeMembership([...entering, ...leaving], replica.now).accepted, true);
   const asked = only(replica.drain(), "AppendEntries").map(({ to }) => to);
-  // Who enters was never sent anything, so a heartbeat is due to both.
+  // Neither new voter has been sent anything yet, so both are due a heartbeat.
   assert.deepEqual(asked, ["D", "E", "B"]);
 });
 

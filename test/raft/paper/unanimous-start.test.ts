@@ -1,5 +1,5 @@
-// An addition to the paper: after its start, a node waits for the pre-votes of all voters
-// (src/raft/unanimous-start.ts).
+// An addition to the paper: for a limited time after startup, a node needs pre-votes from all voters before it
+// campaigns (src/raft/unanimous-start.ts).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Message, membershipOf, RaftNode } from "../../../src/raft/index.ts";
@@ -20,7 +20,7 @@ function preElection(replica: TestReplica): Message[] {
   }
 }
 
-/** How long an election takes in which only `from` answer, ms. */
+/** Returns how long an election takes, in ms, if only the peers in `from` respond. */
 function electionMs(replica: TestReplica, from: readonly string[]): number {
   const began = replica.now;
   elect(replica, from);

@@ -1,5 +1,4 @@
-// Reads a scenario: blocks of commands, each followed by `----` and the trace that they give. Gives the same text with
-// the real traces.
+// Interprets a scenario file, which consists of blocks of commands, each followed by `----` and the expected trace.
 import { assert } from "../../../src/base/index.ts";
 import type { Entry, MembershipChange, ProposeResult, RaftNode, RequestResult } from "../../../src/raft/index.ts";
 import { textOfEntry, textOfMembership, textOfRole } from "./notation.ts";
@@ -8,8 +7,8 @@ import { ScenarioCluster } from "./scenario-cluster.ts";
 const SEPARATOR = "----";
 
 /**
- * Runs a scenario and gives its text with what really happens after each `----`. Throws Error that names the line of a
- * bad command.
+ * Runs a scenario, and returns its text with the actual trace after each `----`. If a command is invalid, throws an
+ * error with its line number.
  */
 export function runScenario(text: string): string {
   const scenario = new Scenario();
@@ -112,10 +111,12 @@ class Scenario {
     progress: ([id]) => this.#showProgress(required(id)),
   };
 
-  /** The usual way to a leader, in one line: promises to earlier leaders have lapsed, and every message arrives. */
+  /**
+   * Elects a node without tracing the election: waits until earlier leader leases expire, and delivers every message.
+   */
   #elect(id: string): void {
     const node = this.#world.node(id);
-    // One that was away may have to learn the term first, and try again.
+    // A node with a stale term learns the current term in its first attempt, and has to campaign again.
     for (let attempt = 0; attempt < 3 && node.status.role !== "leader"; attempt++) {
       this.#quietly(() => {
         this.#world.wait(1000);
@@ -237,7 +238,7 @@ class Scenario {
 
 const changeTypes: readonly MembershipChange["type"][] = ["add-voter", "add-learner", "remove"];
 
-/** `add-voter 4 remove 1` */
+/** Parses membership changes such as `add-voter 4 remove 1`. */
 function changesOf(words: readonly string[]): MembershipChange[] {
   return Array.from({ length: words.length / 2 }, (_, at) => {
     const type = changeTypes.find((each) => each === words[2 * at]);

@@ -1,12 +1,12 @@
-// The notation of scenarios: one short line for a message, a state or an entry.
+// Formats messages, node states and log entries for scenario traces.
 import type { Entry, Membership, Message, RaftStatus } from "../../../src/raft/index.ts";
 
-/** `3@2 x`: index, term, and what the entry says. */
+/** Formats an entry as index, term and payload, for example `3@2 x`. */
 export function textOfEntry(entry: Entry): string {
   return `${entry.index}@${entry.term} ${textOfPayload(entry)}`;
 }
 
-/** A list of entries; the middle of a long one is left out. */
+/** Formats a list of entries. A long list shows only its first and last entries. */
 export function textOfEntries(entries: readonly Entry[]): string {
   const texts = entries.map(textOfEntry);
   return texts.length > 4 ? `${texts[0]} .. ${texts.at(-1)}` : texts.join(", ");
@@ -23,24 +23,24 @@ function textOfPayload(entry: Entry): string {
   }
 }
 
-/** `{1 2 3}`; joint `{1 2 3}&{3 4 5}`, the incoming half first; `+learner 4`. */
+/** Formats voters as `{1 2 3}`, a joint configuration as `{new}&{old}`, and a learner as `+learner 4`. */
 export function textOfMembership({ voters, votersOutgoing, learners, learnersNext }: Membership): string {
   const outgoing = votersOutgoing.length > 0 ? `&{${votersOutgoing.join(" ")}}` : "";
   const learning = learners.map((id) => ` +learner ${id}`).join("");
   return `{${voters.join(" ")}}${outgoing}${learning}${learnersNext.map((id) => ` +learner ${id} later`).join("")}`;
 }
 
-/** `follower term=2 vote=1 leader=1` */
+/** Formats a node's state, for example `follower term=2 vote=1 leader=1`. */
 export function textOfRole({ role, term, votedFor, leader }: RaftStatus): string {
   return `${role} term=${term} vote=${votedFor ?? "-"} leader=${leader ?? "-"}`;
 }
 
-/** `PreVote term=3 last=7@2`: what a message says, without its addresses and its time. */
+/** Formats a message without its addresses and timestamp, for example `PreVote term=3 last=7@2`. */
 export function textOfMessage(message: Message): string {
   return `${message.type} term=${message.term}${detailsOf(message)}`;
 }
 
-/** Whether a message may go unmentioned when the link's last message of this kind said the same. */
+/** Whether the message is a heartbeat or an acknowledgement. The trace omits identical repeats of these. */
 export function isHeartbeat(message: Message): boolean {
   if (message.type === "AppendEntries") return message.entries.length === 0;
   return message.type === "AppendEntriesResponse" && message.success;
@@ -80,7 +80,7 @@ function detailsOf(message: Message): string {
   }
 }
 
-/** What the reader called it, without what tells its questions apart on the wire. */
+/** Returns the caller's name for a read, without the suffix that makes forwarded requests unique. */
 function nameOfRead(context: string): string {
   return context.slice(0, context.lastIndexOf("#"));
 }

@@ -1,10 +1,10 @@
-// The world of a scenario: its nodes, one clock for all of them, and a network that delivers only when it is told to.
+// The environment of a scenario: its nodes, a shared clock, and a network that delivers messages only on command.
 import { assert } from "../../../src/base/index.ts";
 import { type Membership, type Message, membershipOf, type RaftOptions } from "../../../src/raft/index.ts";
 import { isHeartbeat, textOfMessage } from "./notation.ts";
 import { type Past, ScenarioNode } from "./scenario-node.ts";
 
-/** More messages than this in one delivery means that the nodes never come to rest. */
+/** If one `deliver` command exceeds this many messages, the nodes are assumed to be in an endless loop. */
 const DELIVERIES_MAX = 5000;
 
 export class ScenarioCluster {
@@ -13,15 +13,15 @@ export class ScenarioCluster {
   readonly #trace: (line: string) => void;
   readonly #nodes = new Map<string, ScenarioNode>();
   #now = 0;
-  /** On their way, in the order of sending. */
+  /** In-flight messages, in the order in which they were sent. */
   #messages: Message[] = [];
-  /** Links that lose everything, as "from>to"; links and nodes that deliver nothing for now. */
+  /** Links are written as "from>to". Cut links drop messages; held links and paused nodes only delay them. */
   readonly #cut = new Set<string>();
   readonly #held = new Set<string>();
   readonly #paused = new Set<string>();
-  /** How many of the next messages of a type get lost. */
+  /** The number of upcoming messages to drop, by message type. */
   readonly #toLose = new Map<string, number>();
-  /** The last heartbeat or answer that was shown on each link: one that says the same is not shown. */
+  /** The last traced message for each link and type, which is used to omit repeated heartbeats. */
   readonly #lastShown = new Map<string, string>();
 
   constructor(ids: readonly string[], options: Omit<RaftOptions, "id">, trace: (line: string) => void) {
@@ -40,7 +40,7 @@ export class ScenarioCluster {
     return node;
   }
 
-  /** Starts a node, empty or with a past; in place of one with the same id. */
+  /** Starts a node, optionally with persistent state. Replaces any existing node with the same ID. */
   addNode(id: string, past?: Past): void {
     const world = {
       now: () => this.#now,
@@ -53,7 +53,9 @@ export class ScenarioCluster {
     this.#nodes.set(id, new ScenarioNode(id, past === undefined ? setup : { ...setup, past }));
   }
 
-  /** `count` times: the clock moves by one tick, the timers of `ids` tick, and, if `deliver`, everything arrives. */
+  /**
+   * Advances the clock and ticks the nodes in `ids`, `count` times. With `deliver`, delivers messages after each tick.
+   */
   tick(ids: readonly string[], { count, deliver }: { count: number; deliver: boolean }): void {
     for (let round = 0; round < count; round++) {
       this.#now += this.options.tickMs ?? 100;
@@ -65,13 +67,13 @@ export class ScenarioCluster {
     }
   }
 
-  /** Time passes, and no node ticks. */
+  /** Advances the clock without ticking any node. */
   wait(ms: number): void {
     this.#now += ms;
   }
 
   /**
-   * Delivers what is under way, and what that causes, until the network is quiet; with a link: only what is on it now.
+   * Delivers messages until none are left. If `link` is given, delivers only the messages that are on that link now.
    */
   deliver(link?: string): void {
     const only = link === undefined ? undefined : new Set(this.#messages.filter((message) => linkOf(message) === link));
@@ -84,14 +86,14 @@ export class ScenarioCluster {
     assert(false, `the network is not quiet after ${DELIVERIES_MAX} messages`);
   }
 
-  /** Loses what is under way: everything, or on one link. */
+  /** Drops the in-flight messages on `link`, or on all links. */
   drop(link?: string): void {
     for (const message of this.#messages.filter((each) => link === undefined || linkOf(each) === link))
       this.#lose(message);
     this.#messages = this.#messages.filter((each) => link !== undefined && linkOf(each) !== link);
   }
 
-  /** The newest message on a link goes before all the others on it. */
+  /** Moves the newest message on a link to the front of the queue. */
   overtake(link: string): void {
     const newest = this.#messages.findLast((message) => linkOf(message) === link);
     assert(newest !== undefined, `there is nothing on ${link}`);

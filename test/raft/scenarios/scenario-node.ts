@@ -1,5 +1,4 @@
-// One replica of a scenario: a RaftNode, a disk that can stand still, and a state machine that lists the commands it
-// applied.
+// One replica of a scenario: a RaftNode, a disk that can be stalled, and a state machine that records applied commands.
 import { assert } from "../../../src/base/index.ts";
 import {
   type Entry,
@@ -15,14 +14,14 @@ import {
 } from "../../../src/raft/index.ts";
 import { textOfEntries, textOfMembership, textOfRole } from "./notation.ts";
 
-/** What the node may do to the world around it. */
+/** The node's interface to the scenario's clock, network and trace. */
 export interface Surroundings {
   readonly now: () => number;
   readonly send: (message: Message) => void;
   readonly trace: (line: string) => void;
 }
 
-/** What a node starts from, when it is not empty. */
+/** A node's persistent state. */
 export interface Past {
   readonly hardState?: HardState;
   readonly snapshot?: Snapshot;
@@ -34,15 +33,15 @@ export class ScenarioNode {
   readonly #options: Omit<RaftOptions, "id">;
   readonly #membership: Membership;
   readonly #world: Surroundings;
-  /** What survives a crash. */
+  /** The state that survives a crash. */
   #durable: Past = { entries: [] };
   #node: RaftNode | undefined;
   #status: RaftStatus | undefined;
-  /** The log as Readys have shown it: entries after `#baseIndex`. */
+  /** The entries after `#baseIndex`, including entries that are not yet durable. */
   #log: Entry[] = [];
   #baseIndex = 0;
   #applied: string[] = [];
-  /** Readys that wait for the disk; undefined: the disk works. */
+  /** The Readys that are waiting for a stalled disk. Undefined if the disk is not stalled. */
   #stalled: Ready[] | undefined;
   #incarnations = 0;
 
@@ -84,7 +83,7 @@ export class ScenarioNode {
     this.#work();
   }
 
-  /** Everything that is not durable is gone. */
+  /** Stops the node and discards all state that is not durable. */
   crash(): void {
     assert(this.#node !== undefined, `node ${this.id} is not running`);
     this.#node = undefined;
@@ -92,7 +91,7 @@ export class ScenarioNode {
     if (this.#stalled !== undefined) this.#stalled = [];
   }
 
-  /** Gives the node an input, and does what it then wants done. */
+  /** Passes an input to the node, and processes the resulting Readys. */
   input<Result>(give: (node: RaftNode, now: number) => Result): Result {
     assert(this.#node !== undefined, `node ${this.id} is not running`);
     const result = give(this.#node, this.#world.now());
@@ -166,7 +165,7 @@ export class ScenarioNode {
     for (const { context, readIndex } of ready.readStates) this.#say(`answers read ${context} at index ${readIndex}`);
   }
 
-  /** Says what became of the log; the durable part follows when the disk does. */
+  /** Updates the in-memory log and traces the changes. `#persistAndApply` updates the durable log. */
   #showLog({ snapshot, entries }: Ready): void {
     if (snapshot !== undefined) {
       this.#log = [];
@@ -192,7 +191,7 @@ export class ScenarioNode {
     this.#status = { ...status, membership, commitIndex };
   }
 
-  /** Comes after what became of the log, for it follows from that. */
+  /** Traces changes of the membership and the commit index. Runs after `#showLog`, because log changes cause them. */
   #observeIndexes(): void {
     const before = this.#status;
     const status = this.#node?.status();

@@ -1,10 +1,10 @@
-// Each .txt file below this folder is a scenario: commands, then `----`, then exactly what happens. They are meant to
-// be read, by people who learn Raft and in review. After a change that is meant to change them, rewrite the traces and
-// review the difference:
+// Each .txt file under this folder is a scenario: commands, then `----`, then the exact trace. Scenarios are written to
+// be read by reviewers and by people who are learning Raft. After an intentional change in behaviour, regenerate the
+// traces and review the diff:
 //
 //   npm run golden
 //
-// How to read and write them: test/raft/scenarios/README.md.
+// test/raft/scenarios/README.md describes the format.
 
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
