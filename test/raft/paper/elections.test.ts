@@ -39,7 +39,7 @@ test("§5.2 a follower that hears nothing for its election timeout starts an ele
   assert.notEqual(replica.status.role, "follower");
 });
 
-test("§5.2 hearing from the leader begins a whole new election timeout", () => {
+test("§5.2 a message from the leader resets the election timer", () => {
   const replica = new TestReplica({});
   for (let tick = 0; tick < 15; tick++) {
     replica.step(append({ term: 1 }));
@@ -49,7 +49,7 @@ test("§5.2 hearing from the leader begins a whole new election timeout", () => 
   assert.deepEqual(replica.tick(9), []);
 });
 
-test("§5.2 election timeouts are redrawn from an interval of the election timeout and twice that", () => {
+test("§5.2 the randomized election timeout is between one and two times the configured timeout", () => {
   const timeouts = new Set<number>();
   for (let seed = 0; seed < 200; seed++) {
     const replica = new TestReplica({ seed });
@@ -66,7 +66,7 @@ test("§5.2 election timeouts are redrawn from an interval of the election timeo
   );
 });
 
-test("§5.2 one server draws different timeouts one after the other", () => {
+test("§5.2 a server chooses a new random timeout for each election", () => {
   const replica = new TestReplica({});
   const waits = new Set<number>();
   for (let election = 0; election < 10; election++) {
@@ -98,13 +98,13 @@ test("§5.2 a candidate that a majority votes for becomes the leader", () => {
   assert.deepEqual([replica.status.role, replica.status.leader], ["leader", "A"]);
 });
 
-test("§5.2 one voter's vote counts once, however often it arrives", () => {
+test("§5.2 duplicate votes from the same voter count only once", () => {
   const replica = candidate();
   settleVotes(replica, "RequestVoteResponse", ["B", "B", "B", "B"]);
   assert.equal(replica.status.role, "candidate");
 });
 
-test("§5.2 a candidate that a majority refuses goes back to following", () => {
+test("§5.2 a candidate that is rejected by a majority becomes a follower", () => {
   const replica = candidate();
   for (const from of ["B", "C", "D"]) {
     replica.step({ type: "RequestVoteResponse", from, to: "A", term: 1, voteGranted: false });
@@ -112,7 +112,7 @@ test("§5.2 a candidate that a majority refuses goes back to following", () => {
   assert.deepEqual([replica.status.role, replica.status.term], ["follower", 1]);
 });
 
-test("§5.2 a vote outweighs an older refusal of the same voter that overtook it", () => {
+test("§5.2 a granted vote overrides a rejection from the same voter, in either order", () => {
   const replica = candidate(["A", "B", "C", "D"]);
   const answer = { type: "RequestVoteResponse", to: "A", term: 1 } as const;
   replica.step({ ...answer, from: "B", voteGranted: false });
@@ -122,7 +122,7 @@ test("§5.2 a vote outweighs an older refusal of the same voter that overtook it
   assert.equal(replica.status.role, "leader");
 });
 
-test("§5.2 a new leader notifies all peers at once", () => {
+test("§5.2 a new leader immediately sends AppendEntries to all peers", () => {
   const replica = new TestReplica({ voters: FIVE, learners: ["L"] });
   assert.deepEqual(
     only(elect(replica), "AppendEntries").map((message) => message.to),
@@ -150,7 +150,7 @@ test("§5.2 a follower that was just sent entries needs no heartbeat", () => {
   assert.deepEqual(replica.tick(2), []);
 });
 
-test("§5.2 a candidate that hears a leader of its own term follows it", () => {
+test("§5.2 a candidate becomes a follower on AppendEntries from a leader of the same term", () => {
   const replica = candidate();
   replica.step(append({ term: 1, from: "C" }));
   assert.deepEqual([replica.status.role, replica.status.leader], ["follower", "C"]);
@@ -193,7 +193,7 @@ test("§5.2 a follower of a term's leader votes for no other server in that term
   assert.equal(one(replica.step(requestVote({ term: 1 })), "RequestVoteResponse").voteGranted, false);
 });
 
-test("§5.2 granting a vote restarts the election timer, refusing one does not", () => {
+test("§5.2 granting a vote restarts the election timer, but rejecting a request does not", () => {
   for (const granting of [true, false]) {
     const replica = new TestReplica({ past: pastOf([1]) });
     const end = granting ? { lastLogIndex: 1, lastLogTerm: 1 } : {};
@@ -206,7 +206,7 @@ test("§5.2 granting a vote restarts the election timer, refusing one does not",
   }
 });
 
-test("§5.2 a vote that comes after the election is over changes nothing", () => {
+test("§5.2 a leader ignores votes that arrive after the election", () => {
   const replica = leader();
   const before = replica.status;
   replica.step({ type: "RequestVoteResponse", from: "C", to: "A", term: 1, voteGranted: true });
@@ -214,7 +214,7 @@ test("§5.2 a vote that comes after the election is over changes nothing", () =>
   assert.deepEqual(replica.status, before);
 });
 
-test("§5.2 a candidate asks again those that have not answered", () => {
+test("§5.2 a candidate resends RequestVote to voters that have not responded", () => {
   const replica = candidate(["A", "B", "C"]);
   replica.step({ type: "RequestVoteResponse", from: "B", to: "A", term: 1, voteGranted: false });
   const asked = only(replica.tick(5), "RequestVote");
@@ -224,7 +224,7 @@ test("§5.2 a candidate asks again those that have not answered", () => {
   );
 });
 
-test("§5.2 a deposed leader's waiting entries stay in its log until a new leader says otherwise", () => {
+test("§5.2 a deposed leader keeps its uncommitted entries until a new leader overwrites them", () => {
   const replica = leader();
   replica.propose("x");
   replica.step(append({ term: 2, prevLogIndex: 1, prevLogTerm: 1 }));
@@ -240,7 +240,7 @@ test("§5.2 a follower redirects clients to the leader it knows", () => {
   assert.deepEqual(refusal, { accepted: false, reason: "not-leader", leader: "C" });
 });
 
-test("§5.2 answers of the peers count for the leader only while it leads", () => {
+test("§5.2 a deposed leader does not commit on a late AppendEntries response", () => {
   const replica = leader();
   const sent = one(replica.propose("x"), "AppendEntries", "B");
   replica.step(append({ term: 2, from: "C" }));

@@ -59,7 +59,7 @@ function threeWithLeader(logger: Logger): { cluster: Cluster; leader: TestReplic
 
 const faultOf = ({ status }: TestReplica, id: string) => status.progress.get(id)?.fault;
 
-test("a voter with an empty disk is reported by the leader, and gets nothing until its disk is back", () => {
+test("the leader reports a voter whose disk was wiped, and replicates nothing to it until its log is restored", () => {
   const logger = recorder();
   const { cluster, leader, follower } = threeWithLeader(logger);
   const before = cluster.replicas.get(follower);
@@ -81,7 +81,7 @@ test("a voter with an empty disk is reported by the leader, and gets nothing unt
   assert.equal(cluster.replicas.get(follower)?.node.commitIndex, leader.node.commitIndex);
 });
 
-test("a learner with an empty disk gets everything again", () => {
+test("a learner whose disk was wiped receives the whole log again", () => {
   const { cluster, leader } = threeWithLeader(recorder());
   cluster.start("D", { voters: [] });
   leader.node.proposeMembership([{ type: "add-learner", id: "D" }], leader.now);
@@ -91,7 +91,7 @@ test("a learner with an empty disk gets everything again", () => {
   assert.deepEqual([faultOf(leader, "D"), wiped.node.commitIndex], [undefined, leader.node.commitIndex]);
 });
 
-test("a learner that was a cluster of its own is refused and told why; the voters go on", () => {
+test("a learner with another cluster's log is reported and cannot be promoted, and the cluster keeps working", () => {
   const logger = recorder();
   const { cluster, leader } = threeWithLeader(logger);
   const past = pastOf([1, 2, 3, 4, 5, 5, 5, 5, 5], { commitIndex: 9 });
@@ -116,7 +116,7 @@ test("a learner that was a cluster of its own is refused and told why; the voter
   assert.equal(empty.node.commitIndex, present.node.commitIndex, "with an empty disk it may join");
 });
 
-test("a refusal from before an acknowledgement is no sign of a lost log", () => {
+test("a stale AppendEntries rejection is not mistaken for a lost log", () => {
   const replica = leader();
   const early = one(replica.propose("x"), "AppendEntries", "B");
   replica.now += 10;
@@ -125,7 +125,7 @@ test("a refusal from before an acknowledgement is no sign of a lost log", () => 
   assert.equal(faultOf(replica, "B"), undefined);
 });
 
-test("messages that no member of this cluster sends are refused, and said once", () => {
+test("a follower drops invalid Raft messages and logs each reason once", () => {
   const logger = recorder();
   const follower = new TestReplica({ logger });
   follower.step(append({ term: 3, entries: log([1, 2]) }));
@@ -151,7 +151,7 @@ test("messages that no member of this cluster sends are refused, and said once",
   assert.deepEqual(follower.status, before);
 });
 
-test("the log tells elections", () => {
+test("a Raft node logs each role change during elections", () => {
   const logger = recorder();
   const replica = leader({ logger });
   replica.step(append({ term: 2, from: "C" }));
@@ -163,7 +163,7 @@ test("the log tells elections", () => {
   ]);
 });
 
-test("no message ends a node, not even when two clusters with the same ids hear each other and disks are wiped", () => {
+test("no message crashes a node, even with wiped disks and traffic between two clusters with the same IDs", () => {
   const ids = ["A", "B", "C"];
   for (let seed = 0; seed < 100; seed++) {
     const prng = new Prng(`mixed/${seed}`);

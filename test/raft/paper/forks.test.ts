@@ -33,13 +33,13 @@ function serves(node: RaftNode, readIndex: number): boolean {
   return node.ready().readStates.length > 0;
 }
 
-test("§5.4.3 a leader with another term at a committed index shows a fork", () => {
+test("§5.4.3 a follower detects log divergence if the leader has a different term at a committed index", () => {
   const node = follower([1, 2, 2]);
   node.step(heartbeat(2, 3), 2);
   assert.equal(node.hasForked, true);
 });
 
-test("§5.4.3 so does a leader whose term at a compacted index is newer than the snapshot", () => {
+test("§5.4.3 a follower detects log divergence if the leader's term at a compacted index exceeds the snapshot's", () => {
   const snapshot = { lastIncludedIndex: 3, lastIncludedTerm: 2, membership, state: new Uint8Array() };
   const node = follower([1, 2, 2, 2], { snapshot });
   node.step(heartbeat(2, 2), 2);
@@ -48,17 +48,17 @@ test("§5.4.3 so does a leader whose term at a compacted index is newer than the
   assert.equal(node.hasForked, true);
 });
 
-test("§8 a read index that precedes the committed log shows a fork, even if both logs have used the same terms", () => {
+test("§8 a read index below the follower's commit index reveals log divergence, even if the terms match", () => {
   const node = follower([1, 3, 3]);
   assert.deepEqual([serves(node, 2), node.hasForked], [false, true]);
 });
 
-test("§8 a read index at a committed entry of an earlier term shows a fork", () => {
+test("§8 a read index at a committed entry of an earlier term reveals log divergence", () => {
   const node = follower([1, 2, 2]);
   assert.deepEqual([serves(node, 3), node.hasForked], [false, true]);
 });
 
-test("§8 a read index at the end of the same log is served", () => {
+test("§8 a follower with a matching log serves a read whose read index equals its commit index", () => {
   const node = follower([1, 3, 3]);
   assert.deepEqual([serves(node, 3), node.hasForked], [true, false]);
 });

@@ -17,7 +17,7 @@ function toldOfDeath(replica: TestReplica, id: string) {
   return replica.drain();
 }
 
-test("the first follower that knows of the leader's death starts an election at once", () => {
+test("after peerDied reports the leader's death, the first follower in order campaigns immediately", () => {
   const follower = followerOfB();
   assert.deepEqual(
     only(toldOfDeath(follower, "B"), "PreVote").map(({ to }) => to),
@@ -25,7 +25,7 @@ test("the first follower that knows of the leader's death starts an election at 
   );
 });
 
-test("the others wait for their turn, and vote meanwhile", () => {
+test("after the leader's death, later followers delay their campaigns and grant votes in the meantime", () => {
   const follower = followerOfB({ id: "C" });
   assert.deepEqual(toldOfDeath(follower, "B"), []);
   assert.deepEqual(follower.tick(), [], "the next tick may come at once");
@@ -37,14 +37,14 @@ test("the others wait for their turn, and vote meanwhile", () => {
   );
 });
 
-test("a pre-vote that comes before the news is answered with it", () => {
+test("a PreVote that arrives just before the leader's death is reported is granted afterwards", () => {
   const follower = followerOfB({ id: "C" });
   assert.deepEqual(follower.step(preVote({ term: 2, from: "A", to: "C" })), []);
   const answer = one(toldOfDeath(follower, "B"), "PreVoteResponse");
   assert.deepEqual([answer.to, answer.voteGranted], ["A", true]);
 });
 
-test("a pre-vote of long ago is not: its refusal would count against the sender's next one", () => {
+test("a PreVote from long before the leader's death gets no response, which could affect a later election", () => {
   const follower = followerOfB({ id: "C" });
   follower.step(preVote({ term: 2, from: "A", to: "C" }));
   for (let beat = 0; beat < 10; beat++) {
@@ -54,7 +54,7 @@ test("a pre-vote of long ago is not: its refusal would count against the sender'
   assert.deepEqual(toldOfDeath(follower, "B"), []);
 });
 
-test("the death of another follower changes nothing, nor does any where reads trust the clock", () => {
+test("peerDied has no effect if the peer is a follower, or if lease reads are enabled", () => {
   const follower = followerOfB();
   assert.deepEqual(toldOfDeath(follower, "C"), []);
   assert.equal(follower.status.leader, "B");
@@ -63,7 +63,7 @@ test("the death of another follower changes nothing, nor does any where reads tr
   assert.deepEqual(trusting.step(requestVote({ term: 9, from: "C" })), []);
 });
 
-test("a leader that was wrongly taken for dead is followed again when it is heard", () => {
+test("a follower returns to a leader that was wrongly reported dead when the leader's next message arrives", () => {
   const follower = followerOfB();
   toldOfDeath(follower, "B");
   follower.step(append({ term: 1 }));

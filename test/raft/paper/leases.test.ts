@@ -13,18 +13,18 @@ function leaseholder(setup: Setup = {}): TestReplica {
   return leader({ leaseReads: true, ...setup });
 }
 
-test("dissertation §6.4.1 under a lease a read is answered at once and without a message", () => {
+test("dissertation §6.4.1 a leader with a lease serves a read immediately, without sending messages", () => {
   const replica = leaseholder();
   assert.equal(replica.status.lease, true);
   assert.deepEqual(replica.read("r"), []);
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4.1 without the option there is no lease", () => {
+test("dissertation §6.4.1 a leader has no lease unless leaseReads is enabled", () => {
   assert.equal(leader().status.lease, false);
 });
 
-test("dissertation §6.4.1 a lease ends when no majority has answered for its length, shortened by the bound on drift", () => {
+test("dissertation §6.4.1 an unrenewed leader lease expires after its duration minus the clock drift bound", () => {
   const replica = leaseholder();
   const grantedAt = replica.now;
   replica.now = grantedAt + LEASE_MS - 1;
@@ -35,7 +35,7 @@ test("dissertation §6.4.1 a lease ends when no majority has answered for its le
   assert.equal(replica.reads.length, 1);
 });
 
-test("dissertation §6.4.1 with leaseTicks, followers protect a leader for as long as its lease lasts, and no longer", () => {
+test("dissertation §6.4.1 leaseTicks sets both the lease duration and how long followers withhold votes", () => {
   const settings = { leaseReads: true, leaseTicks: 4, clockDriftMax: 0 };
   const holder = leaseholder(settings);
   holder.now += 399;
@@ -50,7 +50,7 @@ test("dissertation §6.4.1 with leaseTicks, followers protect a leader for as lo
   assert.equal(one(follower.step(preVote({ from: "C", term: 2 })), "PreVoteResponse").voteGranted, true);
 });
 
-test("§6 a follower that learns of a newer term from an answer still refuses its vote while it protects its leader", () => {
+test("§6 a follower withholds its vote during the leader's lease, even after a response raises its term", () => {
   const follower = new TestReplica({ leaseReads: true });
   const request = requestVote({ from: "C", term: 2 });
   follower.step(append({ from: "B", term: 1 }));
@@ -60,7 +60,7 @@ test("§6 a follower that learns of a newer term from an answer still refuses it
   assert.equal(one(follower.step({ ...request, leadershipTransfer: true }), "RequestVoteResponse").voteGranted, true);
 });
 
-test("dissertation §6.4.1 a wider bound on drift makes the lease shorter", () => {
+test("dissertation §6.4.1 a larger clockDriftMax shortens the leader lease", () => {
   const replica = leaseholder({ clockDriftMax: 0.5 });
   replica.now += 449;
   replica.read("r1");
@@ -72,14 +72,14 @@ test("dissertation §6.4.1 a wider bound on drift makes the lease shorter", () =
   );
 });
 
-test("dissertation §6.4.1 a lease is judged by the clock: a paused leader that has counted no tick does not trust it", () => {
+test("dissertation §6.4.1 a paused leader's lease expires by the clock, even if no ticks occurred", () => {
   const replica = leaseholder();
   replica.now += 3_000;
   replica.read("after the pause");
   assert.deepEqual(replica.reads, []);
 });
 
-test("dissertation §6.4.1 a lease counts from when the message was sent, not from when the answer came", () => {
+test("dissertation §6.4.1 a leader lease starts when the heartbeat is sent, not when the response arrives", () => {
   const replica = leaseholder();
   const sent = only(replica.tick(), "AppendEntries");
   const sentAt = replica.now;
@@ -94,7 +94,7 @@ test("dissertation §6.4.1 a lease counts from when the message was sent, not fr
   );
 });
 
-test("dissertation §6.4.1 a late answer to an old message does not shorten a lease that a newer one gave", () => {
+test("dissertation §6.4.1 a late response to an old heartbeat does not shorten the leader lease", () => {
   const replica = leaseholder();
   const old = only(replica.tick(), "AppendEntries");
   settle(replica, replica.tick(5));
@@ -104,7 +104,7 @@ test("dissertation §6.4.1 a late answer to an old message does not shorten a le
   assert.equal(replica.reads.length, 1);
 });
 
-test("dissertation §6.4.1 a lease needs answers of a majority", () => {
+test("dissertation §6.4.1 a leader lease requires responses from a majority", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"], leaseReads: true });
   replica.now += LEASE_MS;
   const sent = replica.tick();
@@ -116,14 +116,14 @@ test("dissertation §6.4.1 a lease needs answers of a majority", () => {
   assert.equal(replica.status.lease, true);
 });
 
-test("dissertation §6.4.1 learners give no lease", () => {
+test("dissertation §6.4.1 responses from learners do not count towards the leader lease", () => {
   const replica = leaseholder({ learners: ["L", "M"] });
   replica.now += LEASE_MS;
   settle(replica, replica.tick(), ["L", "M"]);
   assert.equal(replica.status.lease, false);
 });
 
-test("dissertation §6.4.1 a new leader has no lease before a majority has answered it", () => {
+test("dissertation §6.4.1 a new leader has no lease until a majority has responded", () => {
   const replica = new TestReplica({ leaseReads: true });
   const first = elect(replica);
   assert.equal(replica.status.lease, false);
@@ -131,7 +131,7 @@ test("dissertation §6.4.1 a new leader has no lease before a majority has answe
   assert.equal(replica.status.lease, true);
 });
 
-test("dissertation §6.4.1 a lease does not make a read skip the no-op of the term", () => {
+test("dissertation §6.4.1 a lease read still waits until the term's no-op entry is committed", () => {
   const replica = new TestReplica({ leaseReads: true, past: pastOf([1], { commitIndex: 1 }) });
   for (const message of only(elect(replica), "AppendEntries")) replica.step(accepted(message, { matchIndex: 1 }));
   assert.equal(replica.status.lease, true);
@@ -139,7 +139,7 @@ test("dissertation §6.4.1 a lease does not make a read skip the no-op of the te
   assert.deepEqual(replica.reads, []);
 });
 
-test("dissertation §6.4.1 reads that wait for a round are answered when a lease begins", () => {
+test("dissertation §6.4.1 pending ReadIndex requests complete when the leader regains its lease", () => {
   const replica = leaseholder();
   replica.now += LEASE_MS;
   const round = replica.read("r");
@@ -154,7 +154,7 @@ test("dissertation §6.4.1 during a leadership transfer there is no lease", () =
   assert.equal(replica.status.lease, false);
 });
 
-test("dissertation §6.4.1 once TimeoutNow has left, this term has no lease any more: it may arrive at any time", () => {
+test("dissertation §6.4.1 a leader that has sent TimeoutNow has no lease for the rest of its term", () => {
   const replica = leaseholder();
   replica.node.transferLeadership("B", replica.now);
   one(replica.drain(), "TimeoutNow");
@@ -164,7 +164,7 @@ test("dissertation §6.4.1 once TimeoutNow has left, this term has no lease any 
   replica.propose("but it works again");
 });
 
-test("dissertation §6.4.1 a transfer that was given up before TimeoutNow leaves the lease whole", () => {
+test("dissertation §6.4.1 a leader regains its lease if a transfer is aborted before TimeoutNow is sent", () => {
   const replica = leaseholder();
   replica.propose("never at B");
   replica.node.transferLeadership("B", replica.now);
@@ -172,7 +172,7 @@ test("dissertation §6.4.1 a transfer that was given up before TimeoutNow leaves
   assert.equal(replica.status.lease, true);
 });
 
-test("dissertation §6.4.1 an answer to a message of an earlier term gives no lease", () => {
+test("dissertation §6.4.1 a response to a message from an earlier term does not renew the leader lease", () => {
   const replica = leaseholder();
   const delayed = one(replica.tick(), "AppendEntries", "B");
   while (replica.status.role === "leader") replica.tick();
@@ -184,7 +184,7 @@ test("dissertation §6.4.1 an answer to a message of an earlier term gives no le
   assert.equal(replica.status.lease, false);
 });
 
-test("dissertation §6.4.1 nor does it when the clock has just begun", () => {
+test("dissertation §6.4.1 the rejection of a stale message does not grant a lease when the clock is at zero", () => {
   const young = new TestReplica({ leaseReads: true, voters: ["A", "B"] });
   for (const type of ["PreVoteResponse", "RequestVoteResponse"] as const) {
     if (type === "PreVoteResponse") young.campaign();
@@ -196,7 +196,7 @@ test("dissertation §6.4.1 nor does it when the clock has just begun", () => {
   assert.equal(young.status.lease, false);
 });
 
-test("dissertation §6.4.1 what gives the lease: a follower refuses votes for that long after it heard the leader", () => {
+test("dissertation §6.4.1 a follower ignores RequestVote for the lease period after hearing from the leader", () => {
   const voter = new TestReplica({});
   voter.step(append({ term: 1, entries: log([1]) }));
   const request = (from: string): Message => requestVote({ term: 2, from, lastLogIndex: 1, lastLogTerm: 1 });
@@ -207,7 +207,7 @@ test("dissertation §6.4.1 what gives the lease: a follower refuses votes for th
   assert.equal(one(voter.step(request("C")), "RequestVoteResponse").voteGranted, true);
 });
 
-test("dissertation §6.4.1 a follower whose ticks run ahead of its clock does not campaign against a living leader", () => {
+test("dissertation §6.4.1 a follower whose ticks run ahead of its clock does not campaign during the lease", () => {
   const follower = new TestReplica({});
   follower.step(append({ term: 1 }));
   for (let tick = 0; tick < 50; tick++) {
@@ -218,7 +218,7 @@ test("dissertation §6.4.1 a follower whose ticks run ahead of its clock does no
   assert.equal(only(follower.drain(), "PreVote").length, 2);
 });
 
-test("dissertation §6.4.1 nor when it is told to campaign", () => {
+test("dissertation §6.4.1 a follower ignores an explicit campaign() during the leader's lease", () => {
   const follower = new TestReplica({});
   follower.step(append({ term: 1 }));
   follower.now = 500;
@@ -227,7 +227,7 @@ test("dissertation §6.4.1 nor when it is told to campaign", () => {
   assert.equal(only(follower.campaign(), "PreVote").length, 2);
 });
 
-test("dissertation §6.4.1 a restarted voter may have made a promise just before, so it protects a leader again", () => {
+test("dissertation §6.4.1 a restarted voter withholds votes for one lease period, in case a lease is active", () => {
   const voter = new TestReplica({ past: pastOf([1]), now: 5_000 });
   const question = preVote({ term: 2, from: "C", lastLogIndex: 1, lastLogTerm: 1 });
   voter.now = 5_899;
@@ -237,7 +237,7 @@ test("dissertation §6.4.1 a restarted voter may have made a promise just before
   assert.equal(one(voter.step(question), "PreVoteResponse").voteGranted, true);
 });
 
-test("dissertation §6.4.1 a silent follower is asked in time, so that in an idle cluster the lease does not lapse", () => {
+test("dissertation §6.4.1 an idle leader requests heartbeat responses often enough to keep its lease", () => {
   for (const replication of ["eager", "thrifty"] as const) {
     const replica = leaseholder({ replication, heartbeatTicks: 2 });
     for (let tick = 0; tick < 60; tick++) {
@@ -248,7 +248,7 @@ test("dissertation §6.4.1 a silent follower is asked in time, so that in an idl
   }
 });
 
-test("dissertation §6.4.1 a proof answers the reads that wait when it arrives, however late the shell takes the Ready", () => {
+test("dissertation §6.4.1 a heartbeat response completes pending lease reads, even if Ready is taken later", () => {
   const replica = leaseholder();
   replica.now += LEASE_MS;
   const heartbeat = one(replica.tick(), "AppendEntries", "B");
@@ -260,7 +260,7 @@ test("dissertation §6.4.1 a proof answers the reads that wait when it arrives, 
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4.1 so does the answer to a snapshot", () => {
+test("dissertation §6.4.1 an InstallSnapshot response renews the lease and completes pending reads", () => {
   const replica = leaseholder({ snapshotChunkBytesMax: 1 });
   settle(replica, replica.propose("x"), ["B"]);
   replica.node.compact({ index: 2, state: new Uint8Array(9), keepEntries: 0 });
@@ -277,7 +277,7 @@ test("dissertation §6.4.1 so does the answer to a snapshot", () => {
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 2 }]);
 });
 
-test("dissertation §6.4.1 and the write that commits the first entry of the term", () => {
+test("dissertation §6.4.1 the disk write that commits the term's first entry completes pending lease reads", () => {
   const replica = new TestReplica({ leaseReads: true });
   replica.campaign();
   replica.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true });

@@ -21,7 +21,7 @@ function proposals(replica: TestReplica, count: number): () => void {
   };
 }
 
-test("commandBytesMax: a larger command is refused, and nothing of it enters the log", () => {
+test("commandBytesMax: a larger command is rejected and is not appended to the log", () => {
   const replica = leader({ commandBytesMax: 3 });
   const refusal = replica.node.propose(bytes("four"), replica.now);
   assert.deepEqual(refusal, { accepted: false, reason: "too-large", leader: "A" });
@@ -29,7 +29,7 @@ test("commandBytesMax: a larger command is refused, and nothing of it enters the
   replica.propose("3by");
 });
 
-test("uncommittedBytesMax: a leader with more uncommitted bytes refuses proposals, until some are committed", () => {
+test("uncommittedBytesMax: a leader at the limit rejects proposals until earlier entries commit", () => {
   const replica = leader({ uncommittedBytesMax: 60 });
   const first = replica.propose(COMMAND);
   replica.propose(COMMAND);
@@ -39,20 +39,20 @@ test("uncommittedBytesMax: a leader with more uncommitted bytes refuses proposal
   replica.propose(COMMAND);
 });
 
-test("uncommittedBytesMax: the leader's own entries are never refused", () => {
+test("uncommittedBytesMax: the limit does not apply to no-op and membership entries", () => {
   const replica = leader({ uncommittedBytesMax: 1 });
   assert.equal(replica.node.proposeMembership([{ type: "add-voter", id: "D" }], replica.now).accepted, true);
   settle(replica, replica.drain());
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("uncommittedBytesMax counts what a former leader left uncommitted", () => {
+test("uncommittedBytesMax includes the uncommitted entries of previous leaders", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1]), uncommittedBytesMax: 80 });
   elect(replica);
   assert.equal(replica.node.propose(bytes(COMMAND), replica.now).accepted, false);
 });
 
-test("uncommittedBytesMax counts right after compaction and after truncation", () => {
+test("uncommittedBytesMax is tracked correctly after log compaction and truncation", () => {
   const compacted = leader({ uncommittedBytesMax: 60 });
   for (let at = 0; at < 4; at++) settle(compacted, compacted.propose(COMMAND));
   compacted.node.compact({ index: 3, state: bytes("state") });
@@ -76,7 +76,7 @@ test("uncommittedBytesMax counts right after compaction and after truncation", (
   assert.equal(truncated.node.propose(bytes(COMMAND), truncated.now).accepted, false);
 });
 
-test("entriesPerMessageMax: a longer batch is cut, and the rest follows in further messages", () => {
+test("entriesPerMessageMax: a longer batch is split into several messages", () => {
   const replica = leader({ entriesPerMessageMax: 2 });
   const sent = toB(replica, proposals(replica, 5));
   assert.deepEqual(
@@ -89,7 +89,7 @@ test("entriesPerMessageMax: a longer batch is cut, and the rest follows in furth
   );
 });
 
-test("messageBytesMax: a batch is cut before it gets larger", () => {
+test("messageBytesMax: a batch is split so that no message exceeds the limit", () => {
   const replica = leader({ messageBytesMax: 65 });
   assert.deepEqual(
     toB(replica, proposals(replica, 5)).map((message) => message.entries.length),
@@ -97,7 +97,7 @@ test("messageBytesMax: a batch is cut before it gets larger", () => {
   );
 });
 
-test("messageBytesMax: an entry that is larger by itself travels alone instead of never", () => {
+test("messageBytesMax: an entry that exceeds the limit is sent in a message of its own", () => {
   const replica = leader({ messageBytesMax: 1 });
   assert.deepEqual(
     toB(replica, proposals(replica, 3)).map((message) => message.entries.length),
@@ -107,7 +107,7 @@ test("messageBytesMax: an entry that is larger by itself travels alone instead o
   assert.equal(replica.status.commitIndex, 4);
 });
 
-test("inflightMessagesMax: no more messages are under way to one follower; an answer makes room", () => {
+test("inflightMessagesMax limits the unacknowledged messages per follower, and each response frees a slot", () => {
   const replica = leader({ entriesPerMessageMax: 1, inflightMessagesMax: 2 });
   const sent = toB(replica, proposals(replica, 5));
   assert.equal(sent.length, 2);
@@ -118,7 +118,7 @@ test("inflightMessagesMax: no more messages are under way to one follower; an an
   assert.equal(replica.status.progress.get("B")?.matchIndex, 6);
 });
 
-test("inflightMessagesMax: a full window does not keep heartbeats away", () => {
+test("inflightMessagesMax: a full window does not block heartbeats", () => {
   const replica = leader({ inflightMessagesMax: 1 });
   proposals(replica, 1)();
   replica.drain();
@@ -126,12 +126,12 @@ test("inflightMessagesMax: a full window does not keep heartbeats away", () => {
   assert.equal(heartbeat.entries.length, 0);
 });
 
-test("inflightBytesMax: no more bytes are under way to one follower", () => {
+test("inflightBytesMax limits the unacknowledged bytes per follower", () => {
   const replica = leader({ entriesPerMessageMax: 1, inflightBytesMax: 60 });
   assert.equal(toB(replica, proposals(replica, 5)).length, 2);
 });
 
-test("inflightBytesMax: a message that is larger by itself fills the window instead of never leaving", () => {
+test("inflightBytesMax: a message that exceeds the limit is still sent, and fills the window", () => {
   const replica = leader({ entriesPerMessageMax: 1, inflightBytesMax: 20 });
   const [first, ...others] = toB(replica, proposals(replica, 3));
   assert.ok(first !== undefined);
@@ -139,7 +139,7 @@ test("inflightBytesMax: a message that is larger by itself fills the window inst
   assert.equal(one(replica.step(accepted(first)), "AppendEntries", "B").prevLogIndex, 2);
 });
 
-test("inflight limits: when everything under way was lost the window opens again", () => {
+test("inflight limits: replication resumes after all in-flight messages are lost", () => {
   const replica = leader({ entriesPerMessageMax: 1, inflightMessagesMax: 1, heartbeatTicks: 4, resendTicks: 2 });
   proposals(replica, 3)();
   replica.drain();
@@ -147,7 +147,7 @@ test("inflight limits: when everything under way was lost the window opens again
   assert.equal(replica.status.commitIndex, 4);
 });
 
-test("pendingReadsMax: a leader refuses further reads, its own and followers', until some are answered", () => {
+test("pendingReadsMax: a leader at the limit rejects local and forwarded reads until earlier reads complete", () => {
   const replica = leader({ pendingReadsMax: 2 });
   const round = [...replica.read("r1"), ...replica.read("r2")];
   const refusal = replica.node.readIndex("r3", replica.now);
@@ -162,7 +162,7 @@ test("pendingReadsMax: a leader refuses further reads, its own and followers', u
   replica.read("r5");
 });
 
-test("snapshotChunkBytesMax: no chunk is larger", () => {
+test("snapshotChunkBytesMax limits the size of each InstallSnapshot chunk", () => {
   const replica = leader({ snapshotChunkBytesMax: 4 });
   settle(replica, replica.propose("x"), ["C"]);
   replica.node.compact({ index: 2, state: bytes("ten  bytes"), keepEntries: 0 });
@@ -174,7 +174,7 @@ test("snapshotChunkBytesMax: no chunk is larger", () => {
   );
 });
 
-test("snapshotBytesMax: a follower takes nothing of a larger snapshot", () => {
+test("snapshotBytesMax: a follower ignores a larger snapshot", () => {
   const replica = new TestReplica({ snapshotBytesMax: 3 });
   const snapshot = { lastIncludedIndex: 5, lastIncludedTerm: 1, membership: membershipOf(["A", "B"]) };
   const place = { offset: 0, chunk: bytes("four"), totalBytes: 4, sentAt: 0, round: 0 };
@@ -185,13 +185,13 @@ test("snapshotBytesMax: a follower takes nothing of a larger snapshot", () => {
   assert.equal(replica.status.lastIndex, 5);
 });
 
-test("ticks: the election timeout is as long as it was set", () => {
+test("electionTimeoutTicks sets the minimum time before a follower campaigns", () => {
   const replica = new TestReplica({ electionTimeoutTicks: 30 });
   assert.deepEqual(replica.tick(29), []);
   assert.ok(only(replica.tick(30), "PreVote").length > 0);
 });
 
-test("settings out of their range are refused with name, value and range", () => {
+test("raftConfig rejects out-of-range settings with an error that includes the name and value", () => {
   const wrong: Partial<RaftConfig>[] = [
     { electionTimeoutTicks: 1 },
     { electionTimeoutTicks: 10.5 },
@@ -220,17 +220,17 @@ test("settings out of their range are refused with name, value and range", () =>
   assert.throws(() => raftConfig({ id: "" }), RangeError);
 });
 
-test("the defaults are allowed, and are what a node gets", () => {
+test("raftConfig and RaftNode accept the default settings", () => {
   assert.equal(raftConfig({ id: "A" }).electionTimeoutTicks, 10);
   assert.doesNotThrow(() => new RaftNode({ id: "A", seed: 1 }, { membership: membershipOf(["A"]) }));
 });
 
-test("an input from before the last one is refused: the clock is monotonic", () => {
+test("RaftNode throws if the time passed to it goes backwards", () => {
   const replica = leader();
   assert.throws(() => replica.node.tick(replica.now - 1), /monotonic/);
 });
 
-test("a log without order or without its beginning is refused", () => {
+test("RaftNode rejects an initial log with a gap or with decreasing terms", () => {
   const past = { hardState: { currentTerm: 3, votedFor: undefined, commitIndex: 0 } };
   assert.throws(() => new TestReplica({ past: { ...past, entries: log([1, 1], 2) } }), /no gaps/);
   assert.throws(() => new TestReplica({ past: { ...past, entries: [...log([2]), ...log([1], 2)] } }), /never decrease/);

@@ -26,7 +26,7 @@ test("§5.3 the leader appends a command and sends it to all followers at once",
   for (const message of sent) assert.deepEqual(message.entries, expected);
 });
 
-test("§5.3 the leader sends while its own write is under way", () => {
+test("§5.3 the leader sends entries in parallel with its own disk write", () => {
   const replica = leader();
   replica.node.propose(bytes("x"), replica.now);
   const ready = replica.node.ready();
@@ -44,7 +44,7 @@ test("§5.3 an entry is committed when a majority holds it", () => {
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§5.3 the leader counts itself only as far as its own log is durable", () => {
+test("§5.3 the leader counts itself towards the quorum only for entries that it has persisted", () => {
   const replica = leader();
   replica.node.propose(bytes("x"), replica.now);
   const ready = replica.node.ready();
@@ -54,7 +54,7 @@ test("§5.3 the leader counts itself only as far as its own log is durable", () 
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§5.3 the end of one write says nothing about the next, which is still under way", () => {
+test("§5.3 completing one disk write does not mark the entries of a later pending write as durable", () => {
   const replica = leader();
   const handOut = (text: string) => {
     replica.node.propose(bytes(text), replica.now);
@@ -68,7 +68,7 @@ test("§5.3 the end of one write says nothing about the next, which is still und
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("§5.3 followers alone can be the majority while the leader's disk is behind", () => {
+test("§5.3 a majority of followers can commit an entry before the leader has persisted it", () => {
   const replica = leader();
   replica.node.propose(bytes("x"), replica.now);
   const ready = replica.node.ready();
@@ -79,7 +79,7 @@ test("§5.3 followers alone can be the majority while the leader's disk is behin
   assert.equal(replica.applied.at(-1)?.index, 2);
 });
 
-test("§5.3 committed entries are applied in the order of the log, each once", () => {
+test("§5.3 committed entries are applied exactly once, in log order", () => {
   const replica = leader();
   const sent = ["x", "y", "z"].map((text) => replica.propose(text));
   settle(replica, sent.flat().reverse());
@@ -89,7 +89,7 @@ test("§5.3 committed entries are applied in the order of the log, each once", (
   );
 });
 
-test("§5.3 the leader's commit index travels with the next message", () => {
+test("§5.3 the next AppendEntries carries the leader's commit index", () => {
   const replica = leader();
   settle(replica, replica.propose("x"));
   const next = only(replica.propose("y"), "AppendEntries");
@@ -99,7 +99,7 @@ test("§5.3 the leader's commit index travels with the next message", () => {
   );
 });
 
-test("§5.3 an idle follower hears of a commit without waiting for the next command", () => {
+test("§5.3 an idle leader sends a new commit index without waiting for the next command", () => {
   const replica = leader();
   const after = replica.step(accepted(one(replica.propose("x"), "AppendEntries", "B")));
   assert.deepEqual(
@@ -108,34 +108,34 @@ test("§5.3 an idle follower hears of a commit without waiting for the next comm
   );
 });
 
-test("§5.3 a follower appends entries that connect to its log", () => {
+test("§5.3 a follower appends entries if prevLogIndex and prevLogTerm match its log", () => {
   const replica = follower([1]);
   const answer = answerTo(replica, append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: log([2, 2], 2) }));
   assert.deepEqual([answer.success, answer.matchIndex], [true, 3]);
   assert.deepEqual(replica.terms, [1, 2, 2]);
 });
 
-test("§5.3 a follower refuses entries when it has no entry before them", () => {
+test("§5.3 a follower rejects AppendEntries if it has no entry at prevLogIndex", () => {
   const replica = follower([1]);
   const answer = answerTo(replica, append({ term: 2, prevLogIndex: 3, prevLogTerm: 1, entries: log([2], 4) }));
   assert.deepEqual([answer.success, answer.matchIndex, answer.conflictIndex], [false, 3, 1]);
   assert.equal(replica.status.lastIndex, 1);
 });
 
-test("§5.3 a follower refuses entries when the one before them is of another term", () => {
+test("§5.3 a follower rejects AppendEntries if prevLogTerm does not match", () => {
   const replica = follower([1, 2]);
   const answer = answerTo(replica, append({ term: 3, prevLogIndex: 2, prevLogTerm: 1, entries: log([3], 3) }));
   assert.equal(answer.success, false);
   assert.deepEqual(replica.status.lastIndex, 2);
 });
 
-test("§5.3 entries that conflict are removed with all that follow", () => {
+test("§5.3 a follower deletes a conflicting entry and all entries after it", () => {
   const replica = follower([1, 1, 1, 1]);
   answerTo(replica, append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: log([2], 2) }));
   assert.deepEqual(replica.terms, [1, 2]);
 });
 
-test("§5.3 entries that agree are left alone: an old message removes nothing that was acknowledged since", () => {
+test("§5.3 a stale AppendEntries does not truncate matching entries", () => {
   const replica = follower([]);
   const first = append({ term: 1, entries: log([1]) });
   answerTo(replica, append({ term: 1, entries: log([1, 1, 1]) }));
@@ -144,20 +144,20 @@ test("§5.3 entries that agree are left alone: an old message removes nothing th
   assert.deepEqual(replica.terms, [1, 1, 1]);
 });
 
-test("§5.3 a doubled message changes nothing and is acknowledged again", () => {
+test("§5.3 a duplicate AppendEntries is acknowledged again and does not change the log", () => {
   const replica = follower([]);
   const message = append({ term: 1, entries: log([1, 1]) });
   assert.deepEqual(answerTo(replica, message), answerTo(replica, message));
   assert.deepEqual(replica.terms, [1, 1]);
 });
 
-test("§5.3 an acknowledgement goes as far as the message, not as far as the log: the rest may be another leader's", () => {
+test("§5.3 a follower's matchIndex covers only the entries that the AppendEntries verified", () => {
   const replica = follower([1, 1, 1]);
   const answer = answerTo(replica, append({ term: 2, prevLogIndex: 1, prevLogTerm: 1 }));
   assert.equal(answer.matchIndex, 1);
 });
 
-test("§5.3 a follower commits what the leader has committed, but not beyond what the message has verified", () => {
+test("§5.3 a follower's commit index is the minimum of leaderCommit and the last verified index", () => {
   const replica = follower([1, 1, 1]);
   replica.step(append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 3 }));
   assert.equal(replica.status.commitIndex, 1);
@@ -165,19 +165,19 @@ test("§5.3 a follower commits what the leader has committed, but not beyond wha
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§5.3 the commit index never goes back", () => {
+test("§5.3 a follower's commit index never decreases", () => {
   const replica = follower([1, 1, 1], 3);
   replica.step(append({ term: 1, prevLogIndex: 3, prevLogTerm: 1, leaderCommit: 1 }));
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("§5.3 an old message that ends before the commit index is acknowledged up to it", () => {
+test("§5.3 a stale AppendEntries that ends below the commit index is acknowledged with the commit index", () => {
   const replica = follower([1, 1, 1], 3);
   const answer = answerTo(replica, append({ term: 1, prevLogIndex: 0, entries: log([1]) }));
   assert.deepEqual([answer.success, answer.matchIndex], [true, 3]);
 });
 
-test("§5.3 a new leader assumes that followers have its whole log, and goes back when they refuse", () => {
+test("§5.3 a new leader probes from the end of its log, and lowers nextIndex after a rejection", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1]) });
   const probe = one(elect(replica), "AppendEntries", "B");
   assert.equal(probe.prevLogIndex, 3);
@@ -185,20 +185,20 @@ test("§5.3 a new leader assumes that followers have its whole log, and goes bac
   assert.deepEqual([next.prevLogIndex, next.prevLogTerm, next.entries.length], [1, 1, 3]);
 });
 
-test("§5.3 a refusal names the last index at which the logs could agree: a whole term is skipped in one step", () => {
+test("§5.3 the conflict hint in an AppendEntries rejection skips a whole conflicting term", () => {
   const replica = follower([1, 1, 4, 4, 4, 4, 4]);
   const answer = answerTo(replica, append({ term: 5, prevLogIndex: 6, prevLogTerm: 3 }));
   assert.deepEqual([answer.conflictIndex, answer.conflictTerm], [2, 1]);
 });
 
-test("§5.3 the leader, too, skips its own terms that the follower cannot have", () => {
+test("§5.3 when backtracking, the leader skips its own entries with terms above the follower's conflict term", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 3, 3, 3, 3]) });
   const probe = one(elect(replica), "AppendEntries", "B");
   const next = one(replica.step(refused(probe, { lastIndex: 6, lastTerm: 2 })), "AppendEntries", "B");
   assert.equal(next.prevLogIndex, 2);
 });
 
-test("§5.3 going back needs one refusal for each term that differs, not one for each entry", () => {
+test("§5.3 log backtracking needs one rejection per conflicting term, not one per entry", () => {
   const leaderTerms = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   for (const terms of [
     [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
@@ -217,11 +217,11 @@ test("§5.3 going back needs one refusal for each term that differs, not one for
       inbox = [...inbox, ...only(replica.step(answer), "AppendEntries").filter(({ to }) => to === "B")];
     }
     assert.deepEqual(other.terms, [...leaderTerms, 10]);
-    assert.ok(refusals <= 3, `${refusals} refusals for ${terms.join()}`);
+    assert.ok(refusals <= 3, `${refusals} rejections for ${terms.join()}`);
   }
 });
 
-test("§5.3 an old refusal of what has been acknowledged since is ignored", () => {
+test("§5.3 the leader ignores a stale rejection of entries that the follower has since acknowledged", () => {
   const replica = leader();
   const [first, second] = [
     one(replica.propose("x"), "AppendEntries", "B"),
@@ -234,7 +234,7 @@ test("§5.3 an old refusal of what has been acknowledged since is ignored", () =
   assert.deepEqual(replica.status.progress.get("B"), before);
 });
 
-test("§5.3 matchIndex never goes back on an old acknowledgement", () => {
+test("§5.3 a stale acknowledgement does not decrease matchIndex", () => {
   const replica = leader();
   const [first, second] = [
     one(replica.propose("x"), "AppendEntries", "B"),
@@ -245,7 +245,7 @@ test("§5.3 matchIndex never goes back on an old acknowledgement", () => {
   assert.equal(replica.status.progress.get("B")?.matchIndex, 3);
 });
 
-test("§5.3 entries travel one after the other without waiting for answers", () => {
+test("§5.3 the leader pipelines AppendEntries without waiting for responses", () => {
   const replica = leader();
   const sent = ["x", "y", "z"].map((text) => one(replica.propose(text), "AppendEntries", "B"));
   assert.deepEqual(
@@ -254,7 +254,7 @@ test("§5.3 entries travel one after the other without waiting for answers", () 
   );
 });
 
-test("§5.3 the leader retries forever: a lost message is sent again", () => {
+test("§5.3 the leader resends a lost AppendEntries after resendTicks", () => {
   const replica = leader({ heartbeatTicks: 4, resendTicks: 3 });
   replica.propose("lost");
   assert.deepEqual(replica.tick(2), []);
@@ -262,7 +262,7 @@ test("§5.3 the leader retries forever: a lost message is sent again", () => {
   assert.equal(again.entries.length, 1);
 });
 
-test("§5.3 an answer to one message does not stop the wait for the next", () => {
+test("§5.3 acknowledging one AppendEntries does not cancel the resend timer of a later message", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"], heartbeatTicks: 4, resendTicks: 2 });
   const first = one(replica.propose("x"), "AppendEntries", "B");
   replica.propose("lost");
@@ -271,14 +271,14 @@ test("§5.3 an answer to one message does not stop the wait for the next", () =>
   assert.deepEqual([again.prevLogIndex, again.entries.length], [2, 1]);
 });
 
-test("§5.3 a doubled refusal brings one probe", () => {
+test("§5.3 a duplicate AppendEntries rejection does not trigger a second probe", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1]) });
   const refusal = refused(one(elect(replica), "AppendEntries", "B"), { lastIndex: 1, lastTerm: 1 });
   assert.equal(replica.step(refusal).length, 1);
   assert.deepEqual(replica.step(refusal), []);
 });
 
-test("§5.3 a message refused because one before it was lost is sent again with that one", () => {
+test("§5.3 after a rejection caused by a lost message, the leader resends the entries of both messages", () => {
   const replica = leader();
   const lost = one(replica.propose("x"), "AppendEntries", "B");
   const arrived = one(replica.propose("y"), "AppendEntries", "B");
@@ -286,8 +286,8 @@ test("§5.3 a message refused because one before it was lost is sent again with 
   assert.deepEqual([next.prevLogIndex, next.entries.length], [lost.prevLogIndex, 2]);
 });
 
-test("§5.3 a refusal that was overtaken by news still leads to a resend in time", () => {
-  // The second message overtook the first and was refused; the refusal comes after the first's acknowledgement.
+test("§5.3 the leader resends rejected entries even if the rejection arrives after a newer acknowledgement", () => {
+  // The second message overtook the first and was rejected. That rejection arrives after the first is acknowledged.
   const replica = leader({ voters: ["A", "B"], heartbeatTicks: 4, resendTicks: 2 });
   const first = one(replica.propose("x"), "AppendEntries", "B");
   const second = one(replica.propose("y"), "AppendEntries", "B");
@@ -297,7 +297,7 @@ test("§5.3 a refusal that was overtaken by news still leads to a resend in time
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("§5.3 a follower that is dead for long is sent heartbeats only, and everything when it answers", () => {
+test("§5.3 an unresponsive follower gets only heartbeats, and gets the missing entries once it responds", () => {
   const replica = leader({ resendTicks: 1 });
   for (let at = 0; at < 30; at++) settle(replica, replica.propose(`${at}`), ["B"]);
   for (let tick = 0; tick < 60; tick++) settle(replica, replica.tick(), ["B"]);
@@ -317,7 +317,7 @@ test("§5.3 a leader never removes or overwrites entries of its own log", () => 
   assert.deepEqual(replica.disk.entries.slice(0, before.length), before);
 });
 
-test("§5.3 what was replaced before it was durable does not count as durable", () => {
+test("§5.3 entries that are overwritten while their disk write is pending do not count as durable", () => {
   const replica = new TestReplica({});
   replica.node.step(append({ term: 1, entries: log([1, 1, 1]) }), 0);
   const old = replica.node.ready();

@@ -28,13 +28,13 @@ test("§6 a server uses the latest configuration in its log from the moment it i
   assert.equal(replica.status.commitIndex, 0);
 });
 
-test("§6 the leader, too, uses a configuration at once", () => {
+test("§6 the leader uses a new configuration as soon as it appends the entry", () => {
   const replica = leader();
   change(replica, add("D"));
   assert.deepEqual(replica.status.membership.voters, ["A", "B", "C", "D"]);
 });
 
-test("§6 when its entry is removed from the log, a configuration falls back to the one before", () => {
+test("§6 a server reverts to the previous configuration when a configuration entry is truncated", () => {
   const replica = new TestReplica({});
   replica.step(append({ term: 1, entries: [membershipEntry(1, 1, ["A", "B"]), membershipEntry(2, 1, ["A"])] }));
   replica.step(append({ term: 2, from: "C", prevLogIndex: 1, prevLogTerm: 1, entries: log([2], 2) }));
@@ -43,13 +43,13 @@ test("§6 when its entry is removed from the log, a configuration falls back to 
   assert.deepEqual(replica.status.membership.voters, ["A", "B", "C"]);
 });
 
-test("§6 a restarted server finds the configuration in its log again", () => {
+test("§6 a restarted server recovers the configuration from its log", () => {
   const before = new TestReplica({});
   before.step(append({ term: 1, entries: [membershipEntry(1, 1, ["A", "D"])] }));
   assert.deepEqual(new TestReplica({ past: before.past }).status.membership.voters, ["A", "D"]);
 });
 
-test("§6 a configuration in a compacted part of the log stays in use", () => {
+test("§6 a configuration stays in effect after its entry is compacted", () => {
   const replica = leader();
   settle(replica, change(replica, add("D")));
   settle(replica, replica.propose("x"));
@@ -57,7 +57,7 @@ test("§6 a configuration in a compacted part of the log stays in use", () => {
   assert.deepEqual(replica.status.membership.voters, ["A", "B", "C", "D"]);
 });
 
-test("§6 a configuration after a compacted part of the log stays in use, too", () => {
+test("§6 a configuration stays in effect when the entries before it are compacted", () => {
   const replica = leader();
   settle(replica, replica.propose("x"));
   change(replica, add("D"));
@@ -70,7 +70,7 @@ test("§6 a joint configuration must be left before the next change", () => {
   assert.equal(changeMembership(joint, [add("E")]).ok, false);
 });
 
-test("dissertation §4.1 a change of one server goes without a joint configuration", () => {
+test("dissertation §4.1 a single-server membership change needs no joint configuration", () => {
   const result = changeMembership(membershipOf(["A", "B", "C"]), [add("D")]);
   assert.deepEqual(result, { ok: true, membership: membershipOf(["A", "B", "C", "D"]) });
 });
@@ -87,21 +87,21 @@ test("§6 a change of several servers goes through a joint configuration", () =>
   );
 });
 
-test("dissertation §4.1 there is one change at a time", () => {
+test("dissertation §4.1 a membership change is rejected while another is in progress", () => {
   const replica = leader();
   change(replica, add("D"));
   const second = replica.node.proposeMembership([add("E")], replica.now);
   assert.equal(second.accepted ? "" : second.reason, "change-in-progress");
 });
 
-test("dissertation §4.1 when a change is committed the next may begin", () => {
+test("dissertation §4.1 a membership change is accepted once the previous change is committed", () => {
   const replica = leader();
   settle(replica, change(replica, add("D")));
   settle(replica, change(replica, add("E")));
   assert.deepEqual(replica.status.membership.voters, FIVE);
 });
 
-test("dissertation §4.1 a leader begins no change before it has committed an entry of its term", () => {
+test("dissertation §4.1 a leader rejects membership changes until it has committed an entry in its term", () => {
   const replica = new TestReplica({ past: pastOf([1], { commitIndex: 1 }) });
   const first = elect(replica);
   const early = replica.node.proposeMembership([add("D")], replica.now);
@@ -110,16 +110,16 @@ test("dissertation §4.1 a leader begins no change before it has committed an en
   change(replica, add("D"));
 });
 
-test("dissertation §4.1 the majority that commits a change is one of the new configuration", () => {
+test("dissertation §4.1 committing a membership change requires a majority of the new configuration", () => {
   const replica = leader();
   const sent = change(replica, add("D"));
   replica.step(accepted(one(sent, "AppendEntries", "B")));
-  assert.equal(replica.status.commitIndex, 1, "two of four are no majority");
+  assert.equal(replica.status.commitIndex, 1, "two of four is not a majority");
   replica.step(accepted(one(sent, "AppendEntries", "C")));
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§6 a joint configuration commits only with a majority of both halves", () => {
+test("§6 a joint configuration commits only with majorities of both the old and the new voters", () => {
   const replica = leader();
   const sent = change(replica, add("D"), add("E"), remove("B"), remove("C"));
   for (const id of ["D", "E"]) replica.step(accepted(one(sent, "AppendEntries", id)));
@@ -128,7 +128,7 @@ test("§6 a joint configuration commits only with a majority of both halves", ()
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§6 the old half alone does not commit a joint configuration either", () => {
+test("§6 a majority of the old voters alone cannot commit a joint configuration", () => {
   const replica = leader();
   const sent = change(replica, add("D"), add("E"), remove("B"), remove("C"));
   for (const id of ["B", "C"]) replica.step(accepted(one(sent, "AppendEntries", id)));
@@ -147,14 +147,14 @@ test("§6 in a joint configuration an election needs both majorities", () => {
   assert.equal(both.status.role, "leader");
 });
 
-test("§6 in a joint configuration a leader that hears only one half steps down", () => {
+test("§6 in a joint configuration, a leader that reaches only the new majority steps down", () => {
   const replica = leader();
   change(replica, add("D"), add("E"), remove("B"), remove("C"));
   for (let tick = 0; tick < 12; tick++) settle(replica, replica.tick(), ["D", "E"]);
   assert.equal(replica.status.role, "follower");
 });
 
-test("§6 in a joint configuration a read needs both majorities, under a lease and without", () => {
+test("§6 in a joint configuration, both lease reads and ReadIndex need both majorities", () => {
   for (const half of [
     ["B", "C"],
     ["D", "E"],
@@ -171,14 +171,14 @@ test("§6 in a joint configuration a read needs both majorities, under a lease a
   }
 });
 
-test("§6 when the joint configuration is committed the leader appends the new one by itself", () => {
+test("§6 the leader automatically leaves a joint configuration once it is committed", () => {
   const replica = leader();
   settle(replica, change(replica, add("D"), remove("C")));
   assert.deepEqual(replica.status.membership, membershipOf(["A", "B", "D"]));
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("§6 a new leader finishes the joint configuration that it finds, also an already committed one", () => {
+test("§6 a new leader completes an inherited joint configuration, whether or not it is committed", () => {
   const joint = { ...membershipOf(["A", "B", "D"]), votersOutgoing: ["A", "B", "C"] };
   const entry: Entry = { type: "membership", membership: joint, index: 1, term: 1 };
   for (const commitIndex of [0, 1]) {
@@ -200,7 +200,7 @@ test("§6 a demoted voter keeps its vote until the joint configuration is left, 
   assert.deepEqual(replica.status.membership, membershipOf(["A", "B", "C"], ["D"]));
 });
 
-test("§6 new servers join as learners: they receive the log and count in no majority", () => {
+test("§6 learners receive the log but do not count towards the quorum", () => {
   const replica = leader({ voters: ["A", "B", "C"], learners: ["L"] });
   const sent = replica.propose("x");
   replica.step(accepted(one(sent, "AppendEntries", "L")));
@@ -214,14 +214,14 @@ test("§6 a learner does not campaign", () => {
   assert.deepEqual([...learner.tick(100), ...learner.campaign()], []);
 });
 
-test("dissertation §4.2.1 a learner answers requests for votes: it may be a voter that has not been told yet", () => {
+test("dissertation §4.2.1 a learner responds to vote requests, because it may have been promoted", () => {
   const learner = new TestReplica({ id: "L", learners: ["L"] });
   const answer = one(learner.step(requestVote({ term: 1, to: "L" })), "RequestVoteResponse");
   assert.equal(answer.voteGranted, true);
   assert.equal(one(learner.step(preVote({ term: 2, to: "L" })), "PreVoteResponse").voteGranted, true);
 });
 
-test("§6 a vote counts only if the candidate's configuration gives the voter one", () => {
+test("§6 a candidate counts only votes from voters in its configuration", () => {
   const replica = new TestReplica({ learners: ["L"] });
   replica.campaign();
   for (const from of ["L", "X"]) {
@@ -236,17 +236,17 @@ test("dissertation §4.2.1 a learner is promoted when it has caught up", () => {
   assert.deepEqual(replica.status.membership, membershipOf(["A", "B", "C", "L"]));
 });
 
-test("dissertation §4.2.2 a leader that is being removed leads on, but does not count itself", () => {
+test("dissertation §4.2.2 a leader that is removing itself keeps leading but is not part of the quorum", () => {
   const replica = leader();
   const sent = change(replica, remove("A"));
   assert.equal(replica.status.role, "leader");
   replica.step(accepted(one(sent, "AppendEntries", "B")));
-  assert.equal(replica.status.commitIndex, 1, "B alone is no majority of B and C");
+  assert.equal(replica.status.commitIndex, 1, "B alone is not a majority of B and C");
   replica.step(accepted(one(sent, "AppendEntries", "C")));
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("dissertation §4.2.2 it steps down when its removal is committed, and tells the others of the commit", () => {
+test("dissertation §4.2.2 a leader broadcasts the commit of its own removal and then steps down", () => {
   const replica = leader();
   const all = settle(replica, change(replica, remove("A")));
   assert.equal(replica.status.role, "follower");
@@ -272,7 +272,7 @@ test("dissertation §4.2.2 a leader removed by a joint change steps down after t
   assert.equal(replica.status.role, "follower");
 });
 
-test("§6 the commit of an earlier entry completes no change", () => {
+test("§6 committing an earlier entry does not complete a pending membership change", () => {
   const removed = leader();
   const before = removed.propose("x");
   change(removed, remove("A"));
@@ -287,7 +287,7 @@ test("§6 the commit of an earlier entry completes no change", () => {
   assert.deepEqual(joint.status.membership.votersOutgoing, ["A", "B", "C"]);
 });
 
-test("dissertation §4.2.2 a server campaigns although its own removal stands in its log, until that is committed", () => {
+test("dissertation §4.2.2 a server whose removal is not yet committed can still campaign", () => {
   // A leads A and B, appends its own removal, and crashes. B's log is shorter, so B needs a vote that A cannot give it.
   const past = { entries: [...log([1]), membershipEntry(2, 1, ["B"])], hardState: pastOf([1]).hardState };
   const replica = new TestReplica({
@@ -300,7 +300,7 @@ test("dissertation §4.2.2 a server campaigns although its own removal stands in
   assert.equal(replica.status.role, "follower");
 });
 
-test("dissertation §4.2.2 its own vote does not count then", () => {
+test("dissertation §4.2.2 a candidate with an uncommitted removal does not count its own vote", () => {
   const past = {
     entries: [membershipEntry(1, 1, ["B", "C"])],
     hardState: { currentTerm: 1, votedFor: undefined, commitIndex: 0 },
@@ -311,7 +311,7 @@ test("dissertation §4.2.2 its own vote does not count then", () => {
   elect(replica, ["B", "C"]);
 });
 
-test("§6 a removed server hears once more, so that it learns of its removal, and is then forgotten", () => {
+test("§6 the leader sends a removed server the commit of its removal, and then stops contacting it", () => {
   const replica = leader();
   const all = settle(replica, change(replica, remove("C")));
   const last = only(all, "AppendEntries")
@@ -325,21 +325,21 @@ test("§6 a removed server hears once more, so that it learns of its removal, an
   );
 });
 
-test("§6 a removed server cannot disturb the cluster: no server that hears the leader enters its term", () => {
+test("§6 a follower with an active leader ignores RequestVote from a removed server", () => {
   const member = new TestReplica({});
   member.step(append({ term: 1, entries: [membershipEntry(1, 1, ["A", "B"])] }));
   assert.deepEqual(member.step(requestVote({ term: 7, from: "C", lastLogIndex: 9, lastLogTerm: 1 })), []);
   assert.equal(member.status.term, 1);
 });
 
-test("§6 nor does the leader", () => {
+test("§6 the leader ignores RequestVote and PreVote from a server outside its configuration", () => {
   const replica = leader();
   assert.deepEqual(replica.step(requestVote({ term: 7, from: "X", lastLogIndex: 9, lastLogTerm: 6 })), []);
   assert.deepEqual(replica.step(preVote({ term: 7, from: "X", lastLogIndex: 9, lastLogTerm: 6 })), []);
   assert.deepEqual([replica.status.role, replica.status.term], ["leader", 1]);
 });
 
-test("§6 a change that makes no sense is refused in words", () => {
+test("§6 changeMembership rejects an invalid change with a reason", () => {
   const current = membershipOf(["A"], ["L"]);
   const refusals: MembershipChange[][] = [
     [],
@@ -355,7 +355,7 @@ test("§6 a change that makes no sense is refused in words", () => {
   }
 });
 
-test("§6 only the leader takes a change", () => {
+test("§6 only the leader accepts membership changes", () => {
   const result = new TestReplica({}).node.proposeMembership([add("D")], 0);
   assert.equal(result.accepted ? "" : result.reason, "not-leader");
 });

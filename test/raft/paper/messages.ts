@@ -92,7 +92,7 @@ export function only<Type extends Message["type"]>(messages: readonly Message[],
 export function one<Type extends Message["type"]>(messages: readonly Message[], type: Type, to?: NodeId) {
   const found = only(messages, type).filter((message) => to === undefined || message.to === to);
   const [message] = found;
-  assert.ok(message !== undefined && found.length === 1, `one ${type}, not ${found.length}`);
+  assert.ok(message !== undefined && found.length === 1, `expected one ${type}, found ${found.length}`);
   return message;
 }
 

@@ -26,7 +26,7 @@ test("snapshotAt describes the log up to an applied entry, with the membership o
   assert.throws(() => replica.node.snapshotAt({ index: 3, state }), /applied and in the log/);
 });
 
-test("refusalOfMembership says beforehand what proposeMembership would say", () => {
+test("refusalOfMembership predicts the result of proposeMembership without changing the membership", () => {
   const replica = leader();
   const expectSame = (reason: string | undefined, change: MembershipChange) => {
     const refusal = replica.node.refusalOfMembership([change]);
@@ -42,7 +42,7 @@ test("refusalOfMembership says beforehand what proposeMembership would say", () 
   assert.equal(follower.node.refusalOfMembership([add("D")])?.reason, "not-leader");
 });
 
-test("logBytes counts the entries that are in memory, and no compacted one", () => {
+test("logBytes counts the in-memory entries and excludes compacted entries", () => {
   const replica = leader();
   const none = replica.node.logBytes;
   settle(replica, replica.propose("6bytes"));
@@ -53,16 +53,16 @@ test("logBytes counts the entries that are in memory, and no compacted one", () 
   assert.equal(replica.node.logBytes, 0);
 });
 
-test("who leads by the clock does not depend on whether reads trust it", () => {
+test("leadsByClock reports the leader lease regardless of the leaseReads setting", () => {
   const replica = leader({ leaseReads: false });
   assert.deepEqual([replica.node.leadsByClock(replica.now), replica.node.lease], [true, false]);
-  assert.equal(replica.node.leadsByClock(replica.now + 810), false, "also when the node has not heard of the time yet");
+  assert.equal(replica.node.leadsByClock(replica.now + 810), false, "the lease expires even without a tick");
   const leasing = leader({ leaseReads: true });
   assert.deepEqual([leasing.node.leadsByClock(leasing.now), leasing.node.lease], [true, true]);
   assert.equal(new TestReplica({}).node.leadsByClock(0), false);
 });
 
-test("entries gives the log as far as it is in memory, within bounds", () => {
+test("RaftNode.entries returns the in-memory entries within the given bounds", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 2, 2], { commitIndex: 3 }) });
   replica.drain();
   replica.node.compact({ index: 2, state: bytes("") });

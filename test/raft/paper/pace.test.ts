@@ -26,7 +26,7 @@ function loseMuch(replica: TestReplica): void {
   }
 }
 
-test("one Ready takes along as many messages as fit into the window", () => {
+test("a single Ready contains as many AppendEntries as the in-flight window allows", () => {
   const replica = leader({ entriesPerMessageMax: 1, inflightMessagesMax: 3 });
   for (const text of ["x", "y", "z", "too many"]) replica.node.propose(bytes(text), replica.now);
   const toB = only(replica.node.ready().messages, "AppendEntries").filter(({ to }) => to === "B");
@@ -43,11 +43,11 @@ test("one Ready takes along as many messages as fit into the window", () => {
   assert.equal(
     few.node.ready().messages.filter(({ to }) => to === "B").length,
     2,
-    "and the last entry is not forgotten",
+    "the last entry is sent too",
   );
 });
 
-test("a leader that is about to lose its quorum asks only the silent peers more often", () => {
+test("a leader close to losing its quorum sends extra heartbeats only to the unresponsive peers", () => {
   const replica = leader({ voters: FIVE, heartbeatTicks: 4, electionTimeoutTicks: 40, resendTicks: 40 });
   const during = (ticks: number) => {
     const sent: Message[] = [];
@@ -61,7 +61,7 @@ test("a leader that is about to lose its quorum asks only the silent peers more 
   assert.deepEqual([late("B"), late("C")], [2, 8]);
 });
 
-test("thrifty: an idle leader asks just as many as it takes with itself to have heard lately of a majority", () => {
+test("thrifty replication: an idle leader requests heartbeat responses from only enough followers for a quorum", () => {
   const replica = thriftyLeader({ heartbeatTicks: 5, electionTimeoutTicks: 20 });
   const early = only(replica.tick(4), "AppendEntries");
   assert.deepEqual(early, []);
@@ -70,7 +70,7 @@ test("thrifty: an idle leader asks just as many as it takes with itself to have 
   assert.equal(heartbeats.filter(({ replyWanted }) => replyWanted).length, 2);
 });
 
-test("thrifty: where most questions stay without an answer all peers are asked, until answers come again", () => {
+test("thrifty replication: the leader sends to all peers under heavy message loss, until the loss stops", () => {
   const replica = thriftyLeader();
   assert.equal(receivers(replica.propose("thrifty")).length, 2);
   settle(replica, replica.tick(4));
@@ -85,7 +85,7 @@ test("thrifty: where most questions stay without an answer all peers are asked, 
   assert.equal(receivers(replica.propose("thrifty again")).length, 2);
 });
 
-test("thrifty: on bad links, too, what is committed is repeated only with the next heartbeat", () => {
+test("thrifty replication: committed entries are not resent before the next heartbeat, even on lossy links", () => {
   const replica = thriftyLeader({ heartbeatTicks: 8 });
   loseMuch(replica);
   settle(replica, replica.tick(8));
@@ -94,7 +94,7 @@ test("thrifty: on bad links, too, what is committed is repeated only with the ne
   assert.deepEqual(replica.tick(4), []);
 });
 
-test("thrifty: the transfer target hears of a commit at once, the others with their heartbeats", () => {
+test("thrifty replication: only a leadership transfer target is sent the commit index immediately", () => {
   const replica = thriftyLeader();
   const first = replica.propose("x");
   settle(replica, first);
@@ -107,7 +107,7 @@ test("thrifty: the transfer target hears of a commit at once, the others with th
   );
 });
 
-test("a removed member, and the followers of a leader that is removed, get a last word that wants no answer", () => {
+test("when a follower or the leader is removed, the final AppendEntries has the commit and needs no response", () => {
   for (const id of ["A", "C"]) {
     const replica = leader();
     replica.node.proposeMembership([{ type: "remove", id }], replica.now);
@@ -117,7 +117,7 @@ test("a removed member, and the followers of a leader that is removed, get a las
   }
 });
 
-test("a read round that a majority has confirmed is not brought before the others", () => {
+test("ReadIndex heartbeats are not resent to other followers once a majority has responded", () => {
   const replica = leader({ heartbeatTicks: 4, resendTicks: 2 });
   settle(replica, replica.tick(4));
   settle(replica, replica.read("r"), ["B"]);
@@ -125,7 +125,7 @@ test("a read round that a majority has confirmed is not brought before the other
   assert.deepEqual(receivers(replica.tick(2)), []);
 });
 
-test("§5.3 a doubled refusal of what was acknowledged since changes nothing", () => {
+test("§5.3 a stale AppendEntries rejection does not change the follower's progress", () => {
   const replica = new TestReplica({});
   const probe = one(elect(replica), "AppendEntries", "B");
   replica.step(accepted(probe));
@@ -151,7 +151,7 @@ test("§6.2 a leader that lost its quorum waits a whole election timeout before 
   }
 });
 
-test("§5.2 a member that may not campaign restarts its timeout", () => {
+test("§5.2 a learner resets its election timer instead of campaigning", () => {
   const learner = new TestReplica({ voters: ["B", "C"], learners: ["A"], electionTimeoutTicks: 10 });
   assert.deepEqual(learner.tick(100), []);
   assert.ok(learner.node.electionElapsedTicks < 20);

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { accepted, append, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
 import { leader, settle, TestReplica } from "./test-replica.ts";
 
-test("dissertation §9.6 a server asks whether it could win before it increments its term", () => {
+test("dissertation §9.6 a server sends PreVote before it increments its term", () => {
   const replica = new TestReplica({ past: pastOf([1]) });
   const asked = only(replica.tick(20), "PreVote");
   assert.deepEqual([...new Set(asked.map((message) => message.term))], [2]);
@@ -13,7 +13,7 @@ test("dissertation §9.6 a server asks whether it could win before it increments
   assert.deepEqual(replica.disk.hardState, { currentTerm: 1, votedFor: undefined, commitIndex: 0 });
 });
 
-test("dissertation §9.6 only when a majority would vote for it the election begins", () => {
+test("dissertation §9.6 an election starts only after a majority grants the PreVote", () => {
   const replica = new TestReplica({ voters: ["A", "B", "C", "D", "E"] });
   replica.campaign();
   replica.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true });
@@ -23,7 +23,7 @@ test("dissertation §9.6 only when a majority would vote for it the election beg
   assert.equal(replica.status.term, 1);
 });
 
-test("dissertation §9.6 a new pre-election begins without the answers to the one before", () => {
+test("dissertation §9.6 a new PreVote round discards the responses to the previous round", () => {
   const replica = new TestReplica({ voters: ["A", "B", "C", "D", "E"] });
   replica.tick(20);
   replica.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true });
@@ -33,13 +33,13 @@ test("dissertation §9.6 a new pre-election begins without the answers to the on
   assert.deepEqual([replica.status.role, replica.status.term], ["pre-candidate", 0]);
 });
 
-test("dissertation §9.6 a server that is cut off asks forever and never raises its term", () => {
+test("dissertation §9.6 a partitioned server keeps sending PreVote and never increments its term", () => {
   const replica = new TestReplica({ past: pastOf([1]) });
   replica.tick(200);
   assert.deepEqual([replica.status.role, replica.status.term], ["pre-candidate", 1]);
 });
 
-test("dissertation §9.6 an answer to a pre-vote changes nothing in the voter", () => {
+test("dissertation §9.6 responding to a PreVote does not change the voter's state", () => {
   const voter = new TestReplica({ past: pastOf([1]) });
   voter.now = 1_000;
   const before = voter.status;
@@ -66,7 +66,7 @@ test("dissertation §9.6 a pre-vote does not restart the election timer", () => 
   assert.ok(campaigned);
 });
 
-test("dissertation §9.6 a pre-candidate that is behind learns the term from a refusal", () => {
+test("dissertation §9.6 a pre-candidate with a stale term adopts the term of a PreVote rejection", () => {
   const replica = new TestReplica({ past: pastOf([1]) });
   replica.tick(20);
   replica.step({ type: "PreVoteResponse", from: "B", to: "A", term: 5, voteGranted: false });
@@ -75,7 +75,7 @@ test("dissertation §9.6 a pre-candidate that is behind learns the term from a r
   assert.deepEqual([...new Set(asked.map((message) => message.term))], [6]);
 });
 
-test("dissertation §9.6 a grant for another election than the present one does not count", () => {
+test("dissertation §9.6 a PreVote that was granted for a different term is not counted", () => {
   const replica = new TestReplica({ past: pastOf([1], { currentTerm: 3 }) });
   replica.tick(20);
   for (const term of [3, 5]) {
@@ -84,21 +84,21 @@ test("dissertation §9.6 a grant for another election than the present one does 
   }
 });
 
-test("dissertation §9.6 a pre-vote for a term that has begun already is refused, however new the log", () => {
+test("dissertation §9.6 a PreVote for the voter's current term is rejected, even with a newer log", () => {
   const voter = new TestReplica({ past: pastOf([1], { currentTerm: 3 }) });
   voter.now = 1_000;
   const answer = one(voter.step(preVote({ term: 3, lastLogIndex: 9, lastLogTerm: 2 })), "PreVoteResponse");
   assert.equal(answer.voteGranted, false);
 });
 
-test("dissertation §9.6 two pre-candidates grant each other's wish, so that one of them gets on", () => {
+test("dissertation §9.6 a pre-candidate grants another pre-candidate's PreVote", () => {
   const replica = new TestReplica({});
   replica.campaign();
   assert.equal(one(replica.step(preVote({ term: 1 })), "PreVoteResponse").voteGranted, true);
   assert.equal(replica.status.role, "pre-candidate");
 });
 
-test("dissertation §9.6 a pre-candidate goes back to following when the leader is heard again", () => {
+test("dissertation §9.6 a pre-candidate becomes a follower when it hears from the leader again", () => {
   const replica = new TestReplica({});
   replica.step(append({ term: 1 }));
   replica.tick(20);
@@ -107,14 +107,14 @@ test("dissertation §9.6 a pre-candidate goes back to following when the leader 
   assert.deepEqual([replica.status.role, replica.status.leader], ["follower", "B"]);
 });
 
-test("dissertation §9.6 a server that hears a leader does not answer a pre-vote", () => {
+test("dissertation §9.6 a server that recently heard from a leader ignores PreVote", () => {
   const voter = new TestReplica({});
   voter.step(append({ term: 1, entries: log([1]) }));
   voter.now = 899;
   assert.deepEqual(voter.step(preVote({ term: 2, from: "C", lastLogIndex: 9, lastLogTerm: 1 })), []);
 });
 
-test("§6 a server that hears a leader ignores requests for votes, whatever their term", () => {
+test("§6 a server that recently heard from a leader ignores RequestVote, even for a higher term", () => {
   const voter = new TestReplica({});
   voter.step(append({ term: 1 }));
   voter.now = 899;
@@ -122,19 +122,19 @@ test("§6 a server that hears a leader ignores requests for votes, whatever thei
   assert.deepEqual([voter.status.term, voter.status.leader], [1, "B"]);
 });
 
-test("§6 protection is judged by the clock: ticks that were missed during a pause do not prolong it", () => {
+test("§6 leader stickiness expires by the clock, even if a pause caused missed ticks", () => {
   const voter = new TestReplica({});
   voter.step(append({ term: 1 }));
   voter.now = 3_000;
   assert.equal(one(voter.step(requestVote({ term: 2, from: "C" })), "RequestVoteResponse").voteGranted, true);
 });
 
-test("§6 a new server, which has promised nothing yet, protects no leader", () => {
+test("§6 a new server without persistent state can vote immediately after it starts", () => {
   const voter = new TestReplica({ now: 0 });
   assert.equal(one(voter.step(requestVote({ term: 1 })), "RequestVoteResponse").voteGranted, true);
 });
 
-test("dissertation §6.2 a leader that has not heard of a majority for an election timeout steps down", () => {
+test("dissertation §6.2 CheckQuorum: a leader steps down after an election timeout without a majority", () => {
   const replica = leader();
   replica.tick(9);
   assert.equal(replica.status.role, "leader");
@@ -142,13 +142,13 @@ test("dissertation §6.2 a leader that has not heard of a majority for an electi
   assert.deepEqual([replica.status.role, replica.status.leader, replica.status.term], ["follower", undefined, 1]);
 });
 
-test("dissertation §6.2 a leader that hears of a majority stays, even if the others are dead", () => {
+test("dissertation §6.2 CheckQuorum: a leader stays while a majority responds, even if the rest are down", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"] });
   for (let tick = 0; tick < 50; tick++) settle(replica, replica.tick(), ["B", "C"]);
   assert.equal(replica.status.role, "leader");
 });
 
-test("dissertation §6.2 refusals prove that a follower is there as well as acceptances do", () => {
+test("dissertation §6.2 CheckQuorum counts AppendEntries rejections as follower activity", () => {
   const replica = leader();
   for (let tick = 0; tick < 50; tick++) {
     const message = only(replica.tick(), "AppendEntries").find(({ to }) => to === "B");
@@ -158,19 +158,19 @@ test("dissertation §6.2 refusals prove that a follower is there as well as acce
   assert.equal(replica.status.role, "leader");
 });
 
-test("dissertation §6.2 learners do not keep a leader in office", () => {
+test("dissertation §6.2 CheckQuorum does not count responses from learners", () => {
   const replica = leader({ learners: ["L", "M"] });
   for (let tick = 0; tick < 12; tick++) settle(replica, replica.tick(), ["L", "M"]);
   assert.equal(replica.status.role, "follower");
 });
 
-test("dissertation §6.2 a single voter is its own majority", () => {
+test("dissertation §6.2 CheckQuorum never deposes the only voter", () => {
   const replica = leader({ voters: ["A"] });
   replica.tick(100);
   assert.equal(replica.status.role, "leader");
 });
 
-test("dissertation §6.2 after stepping down it tells clients that it knows no leader, and campaigns later with PreVote", () => {
+test("dissertation §6.2 a leader deposed by CheckQuorum reports no leader, and later campaigns with PreVote", () => {
   const replica = leader();
   replica.tick(10);
   const refusal = replica.node.propose(new Uint8Array(), replica.now);
@@ -180,7 +180,7 @@ test("dissertation §6.2 after stepping down it tells clients that it knows no l
   assert.equal(replica.status.term, 1);
 });
 
-test("dissertation §6.2 a stuck server of a higher term is no trap: its refusal reaches the leader, which steps down", () => {
+test("dissertation §6.2 a server with a higher term rejects a heartbeat, which makes the leader step down", () => {
   const replica = leader();
   const heartbeat = one(replica.tick(), "AppendEntries", "C");
   const stuck = new TestReplica({ id: "C", past: pastOf([], { currentTerm: 8 }) });
@@ -190,7 +190,7 @@ test("dissertation §6.2 a stuck server of a higher term is no trap: its refusal
   assert.ok(only(replica.tick(30), "PreVote").some((message) => message.term === 9));
 });
 
-test("§5.1 a server that is behind is refused in its pre-election, and told the term", () => {
+test("§5.1 a PreVote with a stale term is rejected with the voter's current term", () => {
   const voter = new TestReplica({ past: pastOf([1, 3]) });
   voter.now = 10_000;
   const answer = one(voter.step(preVote({ term: 2, lastLogIndex: 9, lastLogTerm: 3 })), "PreVoteResponse");

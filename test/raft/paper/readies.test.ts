@@ -16,7 +16,7 @@ function twoUnderWay(): { replica: TestReplica; first: Ready; second: Ready } {
   return { replica, first, second };
 }
 
-test("a Ready that is confirmed before an earlier one is an error, and commits nothing", () => {
+test("confirming a Ready out of order throws and commits nothing", () => {
   for (const confirm of ["advance", "written", "applied"] as const) {
     const { replica, first, second } = twoUnderWay();
     assert.throws(() => replica.node[confirm](second), /in the order in which they were handed out/);
@@ -26,7 +26,7 @@ test("a Ready that is confirmed before an earlier one is an error, and commits n
   }
 });
 
-test("written entries count for the leader at once, while earlier ones are still being applied", () => {
+test("written() can advance the leader's commit index before applied() is called for earlier Readys", () => {
   const { replica, first, second } = twoUnderWay();
   replica.node.written(first);
   replica.node.written(second);
@@ -40,7 +40,7 @@ test("written entries count for the leader at once, while earlier ones are still
   replica.node.written(last);
 });
 
-test("a Ready tells the role and the leader, and a change of either makes a Ready of its own", () => {
+test("a change of role or leader produces a Ready, even if there is nothing else to do", () => {
   const follower = new TestReplica({});
   follower.node.step(append({ term: 1 }), 0);
   const followed = follower.node.ready();
@@ -57,7 +57,7 @@ test("a Ready tells the role and the leader, and a change of either makes a Read
   assert.equal(replica.node.hasReady(), false);
 });
 
-test("only a new commit index may be written without a sync", () => {
+test("Ready.mustSync is set for entries, votes and terms, but not for a new commit index alone", () => {
   const replica = new TestReplica({});
   const readyAfter = (act: () => void) => {
     act();
@@ -91,7 +91,7 @@ test("only a new commit index may be written without a sync", () => {
   );
 });
 
-test("committedEntriesPerReadyMax: after a restart the log is applied in portions", () => {
+test("committedEntriesPerReadyMax: after a restart the log is applied in batches", () => {
   const terms = Array.from({ length: 7 }, () => 1);
   const replica = new TestReplica({ past: pastOf(terms, { commitIndex: 7 }), committedEntriesPerReadyMax: 3 });
   const portions: number[] = [];
@@ -104,7 +104,7 @@ test("committedEntriesPerReadyMax: after a restart the log is applied in portion
   assert.equal(replica.node.lastApplied, 7);
 });
 
-test("§5.2 nodes with the same number as seed draw different timeouts; a text is taken as it is", () => {
+test("§5.2 a numeric seed gives each node different election timeouts, but a string seed is used unchanged", () => {
   const ids = ["A", "B", "C", "D", "E"];
   const firstTickOfElection = (id: string, seed: number | string) => {
     const node = new RaftNode({ id, seed, electionTimeoutTicks: 1000 }, { membership: membershipOf(ids) });
@@ -116,13 +116,13 @@ test("§5.2 nodes with the same number as seed draw different timeouts; a text i
   assert.equal(new Set(ids.map((id) => firstTickOfElection(id, "1"))).size, 1);
 });
 
-test("§6 a node that restarts without a clock keeps its promise to a leader from the first event on", () => {
+test("§6 a node restarted without an initial time withholds votes for a lease period from its first input", () => {
   const past = pastOf([1], { currentTerm: 1 });
   const restarted = new RaftNode({ id: "A", seed: 1 }, { membership: membershipOf(["A", "B", "C"]), ...past });
   const request = requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 });
   restarted.step(request, 5_000_000);
   restarted.step(request, 5_000_899);
-  assert.equal(restarted.hasReady(), false, "it may have promised its vote to a lease just before it stopped");
+  assert.equal(restarted.hasReady(), false, "the node may have renewed a leader's lease just before it stopped");
   restarted.step(request, 5_000_900);
   assert.equal(one(restarted.ready().messagesAfterPersist, "RequestVoteResponse").voteGranted, true);
 });

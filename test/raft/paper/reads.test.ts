@@ -5,13 +5,13 @@ import type { Message } from "../../../src/raft/index.ts";
 import { accepted, append, friendlyAnswer, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
 import { elect, leader, settle, TestReplica } from "./test-replica.ts";
 
-test("§8 a leader opens its term with a no-op, so that it learns what is committed", () => {
+test("§8 a leader starts its term with a no-op entry, to establish the commit index", () => {
   const replica = new TestReplica({});
   const [entry, ...others] = one(elect(replica), "AppendEntries", "B").entries;
   assert.deepEqual([entry?.type, entry?.term, others.length], ["no-op", 1, 0]);
 });
 
-test("§8 a leader answers no read before it has committed an entry of its own term", () => {
+test("§8 a leader serves no reads until it has committed an entry in its own term", () => {
   const replica = new TestReplica({ past: pastOf([1, 1], { commitIndex: 2 }) });
   const first = elect(replica);
   const round = replica.read("r");
@@ -20,7 +20,7 @@ test("§8 a leader answers no read before it has committed an entry of its own t
   assert.deepEqual(replica.reads, []);
 });
 
-test("§8 a read that came before that is answered at the no-op's index or later", () => {
+test("§8 a read that arrives before the no-op is committed gets the no-op's index as its read index", () => {
   const replica = new TestReplica({ past: pastOf([1, 1], { commitIndex: 1 }) });
   const first = elect(replica);
   const round = replica.read("r");
@@ -28,7 +28,7 @@ test("§8 a read that came before that is answered at the no-op's index or later
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 3 }]);
 });
 
-test("dissertation §6.4 a read is answered at the commit index of the moment when it arrived", () => {
+test("dissertation §6.4 the read index is the commit index at the time that the read arrives", () => {
   const replica = leader();
   const round = replica.read("r");
   const later = replica.propose("later");
@@ -36,19 +36,19 @@ test("dissertation §6.4 a read is answered at the commit index of the moment wh
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4 a read waits until a majority has answered a message sent after it arrived", () => {
+test("dissertation §6.4 a read waits until a majority acknowledges a heartbeat sent after the read arrived", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"] });
   const round = only(replica.read("r"), "AppendEntries");
   assert.equal(round.length, 4);
   const [toB, toC] = round;
   assert.ok(toB !== undefined && toC !== undefined);
   replica.step(accepted(toB));
-  assert.deepEqual(replica.reads, [], "two of five are no majority");
+  assert.deepEqual(replica.reads, [], "two of five is not a majority");
   replica.step(accepted(toC));
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4 answers to messages from before the read confirm nothing", () => {
+test("dissertation §6.4 responses to heartbeats that were sent before a read do not confirm the read", () => {
   const replica = leader();
   const before = only(replica.tick(), "AppendEntries");
   replica.read("r");
@@ -56,7 +56,7 @@ test("dissertation §6.4 answers to messages from before the read confirm nothin
   assert.deepEqual(replica.reads, []);
 });
 
-test("dissertation §6.4 one round confirms all reads that arrived before it", () => {
+test("dissertation §6.4 one heartbeat round confirms all reads that arrived before it", () => {
   const replica = leader();
   for (const context of ["r1", "r2", "r3"]) replica.node.readIndex(context, replica.now);
   const round = only(replica.drain(), "AppendEntries");
@@ -68,7 +68,7 @@ test("dissertation §6.4 one round confirms all reads that arrived before it", (
   );
 });
 
-test("dissertation §6.4 reads of a later round wait for their own round", () => {
+test("dissertation §6.4 a read is not confirmed by the heartbeat round of an earlier read", () => {
   const replica = leader();
   const first = replica.read("r1");
   const second = replica.read("r2");
@@ -84,7 +84,7 @@ test("dissertation §6.4 reads of a later round wait for their own round", () =>
   );
 });
 
-test("dissertation §6.4 a confirmed round confirms the earlier ones too", () => {
+test("dissertation §6.4 a confirmed heartbeat round also confirms the reads of earlier rounds", () => {
   const replica = leader();
   replica.read("r1");
   settle(replica, replica.read("r2"), ["C"]);
@@ -94,14 +94,14 @@ test("dissertation §6.4 a confirmed round confirms the earlier ones too", () =>
   );
 });
 
-test("dissertation §6.4 a round that is under way is not sent again when the answer to an older one comes", () => {
+test("dissertation §6.4 a response to an older ReadIndex round does not cause the current round to be resent", () => {
   const replica = leader();
   const first = replica.read("r1");
   replica.read("r2");
   assert.deepEqual(replica.step(accepted(one(first, "AppendEntries", "B"))), []);
 });
 
-test("dissertation §6.4 but it is when no answer comes in time", () => {
+test("dissertation §6.4 a ReadIndex round is resent after resendTicks if only an older round was acknowledged", () => {
   const replica = leader({ heartbeatTicks: 4, resendTicks: 2 });
   const first = replica.read("r1");
   replica.read("r2");
@@ -110,7 +110,7 @@ test("dissertation §6.4 but it is when no answer comes in time", () => {
   assert.equal(replica.reads.length, 2);
 });
 
-test("dissertation §6.4 a late answer to an older round takes nothing back", () => {
+test("dissertation §6.4 a late response to an older ReadIndex round does not undo a newer acknowledgement", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"] });
   const first = replica.read("r1");
   const second = replica.read("r2");
@@ -120,27 +120,27 @@ test("dissertation §6.4 a late answer to an older round takes nothing back", ()
   assert.equal(replica.reads.length, 2);
 });
 
-test("dissertation §6.4 a lost round is repeated until a majority answers", () => {
+test("dissertation §6.4 lost ReadIndex heartbeats are resent until a majority responds", () => {
   const replica = leader({ heartbeatTicks: 4, resendTicks: 2 });
   replica.read("r");
   settle(replica, replica.tick(2), ["B"]);
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4 a single voter needs no round of heartbeats", () => {
+test("dissertation §6.4 a single voter serves a read without a heartbeat round", () => {
   const replica = leader({ voters: ["A"] });
   assert.deepEqual(replica.read("r"), []);
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4 a refusal in this term proves leadership as well as an acceptance", () => {
+test("dissertation §6.4 an AppendEntries rejection in the current term also confirms leadership for a read", () => {
   const replica = leader();
   const round = one(replica.read("r").slice(0, 1), "AppendEntries");
   replica.step(refused(round, { lastIndex: 0, lastTerm: 0 }));
   assert.equal(replica.reads.length, 1);
 });
 
-test("dissertation §6.4 learners confirm no round", () => {
+test("dissertation §6.4 responses from learners do not confirm a read", () => {
   const replica = leader({ learners: ["L"] });
   const round = one(replica.tick(), "AppendEntries", "L");
   assert.deepEqual(
@@ -156,7 +156,7 @@ function answerTo(messages: readonly Message[], readIndex: number): Message {
   return { ...one(messages, "ReadIndexRequest", "B"), type: "ReadIndexResponse", from: "B", to: "A", readIndex };
 }
 
-test("dissertation §6.4 a follower asks the leader, and serves the read once it has applied the index that it was told", () => {
+test("dissertation §6.4 a follower gets the read index from the leader, and serves the read after applying it", () => {
   const replica = new TestReplica({});
   replica.step(append({ term: 1, entries: log([1, 1]), leaderCommit: 1 }));
   replica.step(answerTo(replica.read("r"), 2));
@@ -166,7 +166,7 @@ test("dissertation §6.4 a follower asks the leader, and serves the read once it
   assert.deepEqual([committedEntries.at(-1)?.index, readStates], [2, [{ context: "r", readIndex: 2 }]]);
 });
 
-test("dissertation §6.4 a read waits for the last portion of the entries before it", () => {
+test("dissertation §6.4 a read is released only with the batch of committed entries that reaches its index", () => {
   const past = pastOf([1, 1, 1, 1], { commitIndex: 1 });
   const replica = new TestReplica({ past, committedEntriesPerReadyMax: 2 });
   replica.step(append({ term: 1, prevLogIndex: 4, prevLogTerm: 1 }));
@@ -182,7 +182,7 @@ test("dissertation §6.4 a read waits for the last portion of the entries before
   );
 });
 
-test("dissertation §6.4 an answer that was meant for an earlier life of the reader is none to this one", () => {
+test("dissertation §6.4 a follower ignores a ReadIndexResponse to a request from before its restart", () => {
   const follow = append({ term: 1, entries: log([1]), leaderCommit: 1 });
   const before = new TestReplica({});
   before.step(follow);
@@ -198,7 +198,7 @@ test("dissertation §6.4 an answer that was meant for an earlier life of the rea
   }
 });
 
-test("dissertation §6.4 an answer that comes twice serves one read", () => {
+test("dissertation §6.4 a duplicate ReadIndexResponse does not complete a second read", () => {
   const replica = new TestReplica({});
   replica.step(append({ term: 1, entries: log([1]), leaderCommit: 1 }));
   const first = answerTo(replica.read("r"), 1);
@@ -208,19 +208,19 @@ test("dissertation §6.4 an answer that comes twice serves one read", () => {
   assert.equal(replica.reads.length, 1);
 });
 
-test("pendingReadsMax: a follower remembers its latest questions, and refuses more while answers wait for entries", () => {
+test("pendingReadsMax: a follower drops its oldest forwarded read, and rejects reads if too many await entries", () => {
   const replica = new TestReplica({ pendingReadsMax: 2 });
   replica.step(append({ term: 1, entries: log([1]), leaderCommit: 1 }));
   const [lost, second, third] = ["1", "2", "3"].map((context) => answerTo(replica.read(context), 9));
   assert.ok(lost !== undefined && second !== undefined && third !== undefined);
   for (const answer of [lost, second]) replica.step(answer);
-  assert.equal(replica.node.readIndex("4", 0).accepted, true, "the oldest question was given up");
+  assert.equal(replica.node.readIndex("4", 0).accepted, true, "the oldest request was dropped");
   replica.step(third);
   const refusal = replica.node.readIndex("5", 0);
   assert.equal(refusal.accepted ? "" : refusal.reason, "too-many-reads");
 });
 
-test("dissertation §6.4 a follower's request confirms the leader, if the two are a quorum in the same term", () => {
+test("dissertation §6.4 a ReadIndexRequest needs no heartbeats if its sender and the leader form a quorum", () => {
   const replica = leader();
   const request = { type: "ReadIndexRequest", from: "C", to: "A", term: 1, context: "r" } as const;
   assert.deepEqual(replica.step({ ...request, term: 0 }), []);
@@ -229,14 +229,14 @@ test("dissertation §6.4 a follower's request confirms the leader, if the two ar
   ]);
 });
 
-test("dissertation §6.4 a learner's request confirms no leader", () => {
+test("dissertation §6.4 a learner's ReadIndexRequest does not count towards the read quorum", () => {
   const replica = leader({ learners: ["L"] });
   const sent = replica.step({ type: "ReadIndexRequest", from: "L", to: "A", term: 1, context: "r" });
   assert.deepEqual(only(sent, "ReadIndexResponse"), []);
   assert.equal(one(settle(replica, sent), "ReadIndexResponse", "L").readIndex, 1);
 });
 
-test("§8 a follower's request is not answered before the leader has committed an entry of its own term", () => {
+test("§8 a ReadIndexRequest gets no response until the leader has committed an entry in its own term", () => {
   const replica = new TestReplica({ past: pastOf([1, 1], { commitIndex: 1 }) });
   const first = elect(replica);
   const sent = replica.step({ type: "ReadIndexRequest", from: "C", to: "A", term: 2, context: "r" });
@@ -244,7 +244,7 @@ test("§8 a follower's request is not answered before the leader has committed a
   assert.equal(one(settle(replica, [...first, ...sent]), "ReadIndexResponse", "C").readIndex, 3);
 });
 
-test("dissertation §6.4 any other read that comes during a round waits for the next one", () => {
+test("dissertation §6.4 a non-voter's read that arrives during a heartbeat round waits for the next round", () => {
   const replica = leader();
   const round = replica.read("own");
   const next = replica.step({ type: "ReadIndexRequest", from: "no voter", to: "A", term: 1, context: "r" });
@@ -254,12 +254,12 @@ test("dissertation §6.4 any other read that comes during a round waits for the 
   assert.equal(one(settle(replica, next, ["B"]), "ReadIndexResponse", "no voter").context, "r");
 });
 
-test("dissertation §6.4 a replica that knows no leader refuses reads", () => {
+test("dissertation §6.4 a node without a known leader rejects reads", () => {
   const result = new TestReplica({}).node.readIndex("r", 0);
   assert.deepEqual(result, { accepted: false, reason: "not-leader", leader: undefined });
 });
 
-test("dissertation §6.4 a deposed leader never answers the reads that were waiting", () => {
+test("dissertation §6.4 a deposed leader never completes its pending reads", () => {
   const replica = leader();
   const round = replica.read("r");
   replica.step(append({ term: 2, from: "C" }));
@@ -267,7 +267,7 @@ test("dissertation §6.4 a deposed leader never answers the reads that were wait
   assert.deepEqual(replica.reads, []);
 });
 
-test("dissertation §6.4 an answer to a message of an earlier term proves nothing in this one", () => {
+test("dissertation §6.4 a response to a heartbeat from an earlier term does not confirm a read", () => {
   const replica = leader();
   const delayed = one(replica.read("old"), "AppendEntries", "B");
   while (replica.status.role === "leader") replica.tick();
@@ -281,7 +281,7 @@ test("dissertation §6.4 an answer to a message of an earlier term proves nothin
   assert.deepEqual(replica.reads, []);
 });
 
-test("dissertation §6.4 answers that are still wanted come even when the follower has nothing new to say", () => {
+test("dissertation §6.4 ReadIndex heartbeats request a response even from up-to-date followers", () => {
   const replica = leader();
   const round = replica.read("r");
   assert.ok(only(round, "AppendEntries").every((message) => message.replyWanted && friendlyAnswer(message)));

@@ -13,20 +13,20 @@ function reluctantFollower(): TestReplica {
   return follower;
 }
 
-test("a leader steps down in its term, without a write or a message", () => {
+test("stepDown makes the leader a follower in the same term, without a disk write or a message", () => {
   const { node, now } = leader();
   node.stepDown(now);
   const { role, leader: known, mustSync, messages } = node.ready();
   assert.deepEqual([role, known, node.term, mustSync, messages], ["follower", undefined, 1, false, []]);
 });
 
-test("a follower that is asked to step down keeps its leader", () => {
+test("stepDown has no effect on a follower", () => {
   const { node, now } = reluctantFollower();
   node.stepDown(now);
   assert.equal(node.leader, "B");
 });
 
-test("a reluctant node campaigns three election timeouts late", () => {
+test("setReluctant(true) delays a node's campaign by three election timeouts", () => {
   const follower = reluctantFollower();
   const ticks = follower.node.electionRemainingTicks ?? 0;
   assert.ok(ticks >= 40 && ticks < 50);
@@ -34,14 +34,14 @@ test("a reluctant node campaigns three election timeouts late", () => {
   assert.equal(only(follower.tick(), "PreVote").length, 2);
 });
 
-test("a reluctant node leaves a dead leader's place to others, and votes for them", () => {
+test("after setReluctant(true), a node votes for others instead of campaigning when the leader dies", () => {
   const follower = reluctantFollower();
   follower.node.peerDied("B", follower.now);
   assert.deepEqual(follower.tick(20), []);
   assert.equal(one(follower.step(requestVote({ term: 2, from: "C" })), "RequestVoteResponse").voteGranted, true);
 });
 
-test("a node ignores a transfer for as long as it is reluctant", () => {
+test("setReluctant(true) makes a node ignore TimeoutNow until the flag is cleared", () => {
   const follower = reluctantFollower();
   const timeoutNow = { type: "TimeoutNow", from: "B", to: "A", term: 1 } as const;
   assert.deepEqual(follower.step(timeoutNow), []);

@@ -10,25 +10,25 @@ function votes(terms: readonly number[], end: { lastLogIndex: number; lastLogTer
   voter.now = 1_000;
   const asked = one(voter.step(preVote({ term, ...end })), "PreVoteResponse").voteGranted;
   const granted = one(voter.step(requestVote({ term, ...end })), "RequestVoteResponse").voteGranted;
-  assert.equal(asked, granted, "the pre-vote says what the vote would be");
+  assert.equal(asked, granted, "the pre-vote matches the vote");
   return granted;
 }
 
-test("§5.4.1 a voter refuses a candidate whose last entry is of an earlier term, however long its log", () => {
+test("§5.4.1 a voter rejects a candidate with a lower last log term, even if the candidate's log is longer", () => {
   assert.equal(votes([1, 2], { lastLogIndex: 9, lastLogTerm: 1 }), false);
 });
 
-test("§5.4.1 a voter accepts a candidate whose last entry is of a later term, however short its log", () => {
+test("§5.4.1 a voter accepts a candidate with a higher last log term, even if the candidate's log is shorter", () => {
   assert.equal(votes([1, 1, 1], { lastLogIndex: 1, lastLogTerm: 2 }), true);
 });
 
-test("§5.4.1 with the same last term the longer log is the newer one", () => {
+test("§5.4.1 if the last log terms are equal, the longer log is more up to date", () => {
   assert.equal(votes([1, 1], { lastLogIndex: 1, lastLogTerm: 1 }), false);
   assert.equal(votes([1, 1], { lastLogIndex: 2, lastLogTerm: 1 }), true);
   assert.equal(votes([1, 1], { lastLogIndex: 3, lastLogTerm: 1 }), true);
 });
 
-test("§5.4.1 a snapshot counts like the entries that it stands for", () => {
+test("§5.4.1 the up-to-date check for votes uses the last index and term of an installed snapshot", () => {
   const voter = new TestReplica({});
   const snapshot = { lastIncludedIndex: 5, lastIncludedTerm: 2, membership: voter.status.membership };
   const place = { offset: 0, chunk: new Uint8Array(1), totalBytes: 1, sentAt: 0, round: 0 };
@@ -40,7 +40,7 @@ test("§5.4.1 a snapshot counts like the entries that it stands for", () => {
   assert.equal(vote({ lastLogIndex: 5, lastLogTerm: 2 }), true);
 });
 
-test("§5.4.1 a refused candidate costs the voter no vote: a better one can still have it", () => {
+test("§5.4.1 a voter that rejected one candidate can still vote for another in the same term", () => {
   const voter = new TestReplica({ past: pastOf([1, 1]) });
   voter.now = 1_000;
   assert.equal(one(voter.step(requestVote({ term: 2 })), "RequestVoteResponse").voteGranted, false);
@@ -48,7 +48,7 @@ test("§5.4.1 a refused candidate costs the voter no vote: a better one can stil
   assert.equal(one(voter.step(better), "RequestVoteResponse").voteGranted, true);
 });
 
-test("§5.4.1 uncommitted entries count for the comparison like committed ones", () => {
+test("§5.4.1 the up-to-date check for votes includes uncommitted entries", () => {
   const voter = new TestReplica({ past: pastOf([1, 1], { commitIndex: 0 }) });
   voter.now = 1_000;
   const answer = one(voter.step(requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 })), "RequestVoteResponse");
@@ -63,7 +63,7 @@ test("§5.4.2 an entry of an earlier term is not committed by counting replicas 
   assert.equal(replica.status.commitIndex, 0);
 });
 
-test("§5.4.2 it is committed with the first entry of the leader's own term", () => {
+test("§5.4.2 entries of earlier terms are committed together with the first entry of the leader's term", () => {
   const replica = new TestReplica({ past: pastOf([1, 2], { currentTerm: 3 }) });
   settle(replica, elect(replica), ["B"]);
   assert.equal(replica.status.commitIndex, 3);
@@ -84,13 +84,13 @@ test("§5.4.2 entries keep their original term when a later leader replicates th
   );
 });
 
-test("§5.4.2 a follower commits entries of earlier terms when the leader says so", () => {
+test("§5.4.2 a follower commits entries of earlier terms up to leaderCommit", () => {
   const replica = new TestReplica({ past: pastOf([1, 2]) });
   replica.step(append({ term: 3, prevLogIndex: 2, prevLogTerm: 2, leaderCommit: 2 }));
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§5.4.3 a majority that holds the entry keeps every server without it from being elected", () => {
+test("§5.4.3 a candidate that lacks a committed entry is rejected by the majority that has the entry", () => {
   const holders = ["A", "B"].map((id) => new TestReplica({ id, past: pastOf([1, 2], { commitIndex: 2 }) }));
   const granted = holders.map((holder) => {
     holder.now = 1_000;
@@ -100,7 +100,7 @@ test("§5.4.3 a majority that holds the entry keeps every server without it from
   assert.deepEqual(granted, [false, false]);
 });
 
-test("§5.4.3 committed entries are never removed: a leader that asks for it is a broken invariant", () => {
+test("§5.4.3 an AppendEntries that overlaps committed entries keeps them and appends only the new entries", () => {
   const replica = new TestReplica({ past: pastOf([1, 1], { commitIndex: 2 }) });
   replica.drain();
   replica.step(append({ term: 2, prevLogIndex: 0, entries: log([1, 1, 2]) }));
@@ -118,7 +118,7 @@ test("§5.4.3 a server applies only committed entries, and never one twice", () 
   );
 });
 
-test("§5.5 requests may arrive twice: an answered one is answered alike", () => {
+test("§5.5 duplicate RequestVote and AppendEntries messages get identical responses", () => {
   const replica = new TestReplica({});
   const request = requestVote({ term: 1 });
   assert.deepEqual(replica.step(request), replica.step(request));
@@ -127,7 +127,7 @@ test("§5.5 requests may arrive twice: an answered one is answered alike", () =>
   assert.deepEqual(replica.step(entries), first);
 });
 
-test("§5.5 a crashed follower is retried until it comes back, and then has everything", () => {
+test("§5.5 the leader keeps retrying a crashed follower, which catches up when it returns", () => {
   const replica = leader();
   settle(replica, replica.propose("while C is down"), ["B"]);
   for (let tick = 0; tick < 40; tick++) settle(replica, replica.tick(), ["B"]);

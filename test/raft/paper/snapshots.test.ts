@@ -39,13 +39,13 @@ test("§7 a server may discard the log that its snapshot covers, and keeps what 
   assert.deepEqual([replica.status.firstIndex, replica.status.lastIndex], [3, 3]);
 });
 
-test("§7 only what has been applied may be compacted", () => {
+test("§7 only applied entries can be compacted", () => {
   const replica = leader();
   replica.propose("not yet committed");
   assert.throws(() => replica.node.compact({ index: 2, state: STATE }), /only applied entries/);
 });
 
-test("§7 a snapshot older than the present one is not taken", () => {
+test("§7 compact() ignores an index below the current snapshot's index", () => {
   const replica = leader();
   settle(replica, replica.propose("x"));
   settle(replica, replica.propose("y"));
@@ -54,7 +54,7 @@ test("§7 a snapshot older than the present one is not taken", () => {
   assert.equal(replica.status.firstIndex, 4);
 });
 
-test("§7 the leader may keep some entries before its snapshot, so that slightly late followers need no snapshot", () => {
+test("§7 the leader may keep some entries before its snapshot, so that lagging followers need no snapshot", () => {
   const replica = leaderAheadOfC(5, { keepEntries: 5 });
   assert.equal(replica.status.firstIndex, 2);
   const next = one(refusalOfC(replica), "AppendEntries", "C");
@@ -69,7 +69,7 @@ test("§7 the leader sends its snapshot when it has discarded the next entry a f
   assert.equal(replica.status.progress.get("C")?.state, "snapshot");
 });
 
-test("§7 also when the follower's log has as many entries, of terms that the leader has overwritten", () => {
+test("§7 the leader sends its snapshot if a follower's conflicting entries reach into the compacted log", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 3, 3, 3], { commitIndex: 4 }) });
   replica.drain();
   replica.node.compact({ index: 4, state: STATE });
@@ -78,7 +78,7 @@ test("§7 also when the follower's log has as many entries, of terms that the le
   assert.equal(one(answer, "InstallSnapshot", "C").lastIncludedIndex, 4);
 });
 
-test("§7 chunks are sent in order, the next one when the last was taken", () => {
+test("§7 snapshot chunks are sent in order, each after the previous chunk is acknowledged", () => {
   const replica = leaderAheadOfC(5);
   const all = settle(replica, refusalOfC(replica), ["C"]);
   const chunks = only(all, "InstallSnapshot");
@@ -89,7 +89,7 @@ test("§7 chunks are sent in order, the next one when the last was taken", () =>
   assert.deepEqual(Buffer.concat(chunks.map((message) => message.chunk)), Buffer.from(STATE));
 });
 
-test("§7 after the last chunk the leader goes on with the entries that follow the snapshot", () => {
+test("§7 after the last chunk, the leader resumes replication with the entries after the snapshot", () => {
   const replica = leaderAheadOfC(5);
   settle(replica, replica.propose("after the snapshot"), ["B"]);
   const all = settle(replica, refusalOfC(replica), ["C"]);
@@ -100,7 +100,7 @@ test("§7 after the last chunk the leader goes on with the entries that follow t
   assert.deepEqual(replica.status.progress.get("C"), { matchIndex: 7, nextIndex: 8, state: "replicate", misses: 0 });
 });
 
-test("§7 a snapshot carries the membership of its last entry, not one that came since", () => {
+test("§7 a snapshot carries the membership as of its last entry, not a later membership", () => {
   const replica = leader();
   settle(replica, replica.propose("last in the snapshot"), ["B"]);
   assert.equal(replica.node.proposeMembership([{ type: "add-learner", id: "D" }], replica.now).accepted, true);
@@ -109,14 +109,14 @@ test("§7 a snapshot carries the membership of its last entry, not one that came
   assert.deepEqual(one(refusalOfC(replica), "InstallSnapshot", "C").membership, membershipOf(["A", "B", "C"]));
 });
 
-test("§7 a lost chunk is sent again", () => {
+test("§7 the leader resends a lost snapshot chunk", () => {
   const replica = leaderAheadOfC(5, { heartbeatTicks: 4, resendTicks: 2 });
   const first = one(replica.tick(2), "InstallSnapshot", "C");
   const again = one(replica.tick(2), "InstallSnapshot", "C");
   assert.deepEqual([again.offset, again.chunk], [first.offset, first.chunk]);
 });
 
-test("§7 a follower that restarted in the middle gets the snapshot from its beginning", () => {
+test("§7 a snapshot transfer starts over if the follower restarts partway through", () => {
   const replica = leaderAheadOfC(5);
   const first = one(refusalOfC(replica), "InstallSnapshot", "C");
   const second = one(replica.step(friendlyAnswer(first) ?? first), "InstallSnapshot", "C");
@@ -124,7 +124,7 @@ test("§7 a follower that restarted in the middle gets the snapshot from its beg
   assert.equal(one(replica.step(answer), "InstallSnapshot", "C").offset, 0);
 });
 
-test("§7 a doubled answer does not double the stream of chunks", () => {
+test("§7 a duplicate InstallSnapshot response does not cause an extra chunk to be sent", () => {
   const replica = leaderAheadOfC(5);
   const first = one(refusalOfC(replica), "InstallSnapshot", "C");
   const answer = friendlyAnswer(first) ?? first;
@@ -132,13 +132,13 @@ test("§7 a doubled answer does not double the stream of chunks", () => {
   assert.equal(only(replica.step(answer), "InstallSnapshot").length, 0);
 });
 
-test("§7 while a chunk is under way the heartbeats do not carry it again", () => {
+test("§7 heartbeats do not repeat a snapshot chunk that is still in flight", () => {
   const replica = leaderAheadOfC(5);
   refusalOfC(replica);
   assert.equal(one(replica.tick(), "InstallSnapshot", "C").chunk.byteLength, 0);
 });
 
-test("§7 a follower that is silent for long gets empty chunks, and the next full one when it answers", () => {
+test("§7 an unresponsive follower gets empty snapshot chunks until it responds", () => {
   const replica = leaderAheadOfC(5);
   const all = refusalOfC(replica);
   for (let tick = 0; tick < 60; tick++) all.push(...settle(replica, replica.tick(), ["B"]));
@@ -149,7 +149,7 @@ test("§7 a follower that is silent for long gets empty chunks, and the next ful
   assert.equal(one(replica.step(friendlyAnswer(last) ?? last), "InstallSnapshot", "C").chunk.byteLength, 8);
 });
 
-test("§7 what a follower says about its log, or about another snapshot, meanwhile does not end the snapshot", () => {
+test("§7 stale AppendEntries and InstallSnapshot responses do not abort a snapshot transfer", () => {
   const replica = leaderAheadOfC(5);
   const probe = one(replica.tick(), "AppendEntries", "C");
   const zeroth = one(replica.step(refused(probe, { lastIndex: 1, lastTerm: 1 })), "InstallSnapshot", "C");
@@ -162,7 +162,7 @@ test("§7 what a follower says about its log, or about another snapshot, meanwhi
   assert.equal(one(replica.step(friendlyAnswer(first) ?? first), "InstallSnapshot", "C").offset, 16);
 });
 
-test("§7 a follower puts the chunks together and replaces its log by the snapshot", () => {
+test("§7 a follower reassembles the chunks and replaces its log with the snapshot", () => {
   const replica = new TestReplica({ past: pastOf([1, 1]) });
   const half = { chunk: STATE.subarray(0, 10) };
   const rest = { offset: 10, chunk: STATE.subarray(10) };
@@ -174,7 +174,7 @@ test("§7 a follower puts the chunks together and replaces its log by the snapsh
   assert.deepEqual([firstIndex, lastIndex, commitIndex, lastApplied], [6, 5, 5, 5]);
 });
 
-test("§7 a chunk that does not continue what has arrived is not taken, and the answer says where to go on", () => {
+test("§7 a follower ignores an out-of-order snapshot chunk and responds with the expected offset", () => {
   const replica = new TestReplica({});
   replica.step(chunk({ term: 2, chunk: STATE.subarray(0, 4) }));
   const doubled = one(replica.step(chunk({ term: 2, chunk: STATE.subarray(0, 4) })), "InstallSnapshotResponse");
@@ -194,14 +194,14 @@ test("§7 chunks of different snapshots, or of different leaders, are never mixe
   assert.equal(replica.status.commitIndex, 0);
 });
 
-test("§7 chunks of snapshots of different sizes are not mixed either", () => {
+test("§7 a follower does not combine snapshot chunks with different totalBytes", () => {
   const replica = new TestReplica({});
   replica.step(chunk({ term: 2, chunk: STATE.subarray(0, 4) }));
   const other = chunk({ term: 2, offset: 4, chunk: STATE.subarray(4), totalBytes: 99 });
   assert.equal(one(replica.step(other), "InstallSnapshotResponse").nextOffset, 0);
 });
 
-test("§7 a candidate that receives a snapshot follows its sender, and a follower begins a new election timeout", () => {
+test("§7 InstallSnapshot makes a pre-candidate follow the sender and resets its election timer", () => {
   const replica = new TestReplica({ past: pastOf([1]) });
   replica.tick(20);
   replica.step(chunk({ term: 1, lastIncludedTerm: 1, chunk: STATE.subarray(0, 4) }));
@@ -209,7 +209,7 @@ test("§7 a candidate that receives a snapshot follows its sender, and a followe
   assert.deepEqual(replica.tick(9), []);
 });
 
-test("§7 a chunk is word from the leader, whose lease may rest on the answer: the follower refuses votes", () => {
+test("§7 a snapshot chunk counts as leader contact, so the follower withholds votes for the lease period", () => {
   const follower = new TestReplica({});
   follower.now = 5_000;
   assert.equal(only(follower.step(chunk({ term: 2, totalBytes: 99 })), "InstallSnapshotResponse").length, 1);
@@ -220,13 +220,13 @@ test("§7 a chunk is word from the leader, whose lease may rest on the answer: t
   assert.equal(one(follower.step(request), "RequestVoteResponse").voteGranted, true);
 });
 
-test("§7 a snapshot that ends at the commit index is finished with its first chunk", () => {
+test("§7 a follower that has committed a snapshot's last index ends the transfer at the first chunk", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 2, 2, 2], { commitIndex: 5 }) });
   const answer = one(replica.step(chunk({ term: 2, chunk: STATE.subarray(0, 4) })), "InstallSnapshotResponse");
   assert.deepEqual([answer.done, answer.matchIndex], [true, 5]);
 });
 
-test("§7 a message that begins before the snapshot's end is taken from there on", () => {
+test("§7 a follower skips the entries of an AppendEntries that its snapshot already covers", () => {
   const replica = new TestReplica({});
   replica.step(chunk({ term: 2 }));
   const old = append({ term: 2, prevLogIndex: 3, prevLogTerm: 2, entries: log([2, 2, 2, 2], 4) });
@@ -235,7 +235,7 @@ test("§7 a message that begins before the snapshot's end is taken from there on
   assert.deepEqual(replica.disk.entries, log([2, 2], 6));
 });
 
-test("§7 a snapshot that ends at an entry the follower has keeps the entries after it", () => {
+test("§7 a follower keeps its log if the log contains the snapshot's last entry", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 2, 2, 2, 2, 2]) });
   replica.step(chunk({ term: 2 }));
   assert.deepEqual([replica.status.lastIndex, replica.status.commitIndex], [7, 5]);
@@ -243,33 +243,33 @@ test("§7 a snapshot that ends at an entry the follower has keeps the entries af
   assert.equal(replica.applied.length, 5);
 });
 
-test("§7 entries that follow an entry of another term than the snapshot's are discarded with the rest", () => {
+test("§7 a follower discards its whole log if the log conflicts with the snapshot's last entry", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1, 1, 1, 1, 1]) });
   replica.step(chunk({ term: 2 }));
   assert.deepEqual([replica.status.firstIndex, replica.status.lastIndex], [6, 5]);
 });
 
-test("§7 a snapshot that is older than what is committed here is never loaded", () => {
+test("§7 a follower does not install a snapshot that is older than its commit index", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 2, 2, 2, 2, 2], { commitIndex: 6 }) });
   const answer = one(replica.step(chunk({ term: 2 })), "InstallSnapshotResponse");
   assert.deepEqual([answer.done, answer.matchIndex, replica.status.lastIndex], [true, 6, 7]);
   assert.equal(replica.disk.snapshot, undefined);
 });
 
-test("§7 the last term of the snapshot is not the follower's term", () => {
+test("§7 a follower adopts the term of the InstallSnapshot message, not the snapshot's last term", () => {
   const replica = new TestReplica({});
   replica.step(chunk({ term: 9 }));
   assert.equal(replica.status.term, 9);
 });
 
-test("§7 entries connect to the end of a snapshot", () => {
+test("§7 a follower accepts entries that directly follow its snapshot", () => {
   const replica = new TestReplica({});
   replica.step(chunk({ term: 2 }));
   const next = append({ term: 2, prevLogIndex: 5, prevLogTerm: 2, entries: log([2], 6) });
   assert.equal(one(replica.step(next), "AppendEntriesResponse").success, true);
 });
 
-test("§7 after a restart a snapshot and the entries after it are enough", () => {
+test("§7 a restarted server recovers from its snapshot and the entries after it", () => {
   const before = new TestReplica({});
   before.step(chunk({ term: 2 }));
   before.step(append({ term: 2, prevLogIndex: 5, prevLogTerm: 2, entries: log([2, 2], 6), leaderCommit: 6 }));
@@ -282,7 +282,7 @@ test("§7 after a restart a snapshot and the entries after it are enough", () =>
   );
 });
 
-test("§7 after a crash between writing a snapshot and deleting the log, the log counts as far as it follows the snapshot", () => {
+test("§7 after a crash between saving a snapshot and deleting the log, only a matching log suffix is kept", () => {
   const past = pastOf([1, 1, 2, 2], { commitIndex: 2 });
   const membership = membershipOf(["A", "B", "C"]);
   const lastIndexWith = (lastIncludedIndex: number, lastIncludedTerm: number) => {
@@ -290,24 +290,24 @@ test("§7 after a crash between writing a snapshot and deleting the log, the log
     return new TestReplica({ past: { ...past, snapshot } }).node.lastIndex;
   };
   assert.equal(lastIndexWith(2, 1), 4);
-  assert.equal(lastIndexWith(3, 1), 3, "the snapshot of a leader replaced another log");
+  assert.equal(lastIndexWith(3, 1), 3, "the leader's snapshot replaces a conflicting log");
   assert.equal(lastIndexWith(6, 2), 6);
 });
 
-test("§7 a snapshot brings the membership of its last entry", () => {
+test("§7 a follower adopts the membership of an installed snapshot", () => {
   const replica = new TestReplica({ voters: [] });
   replica.step(chunk({ term: 2, membership: membershipOf(["A", "B", "D"]) }));
   assert.deepEqual(replica.status.membership.voters, ["A", "B", "D"]);
 });
 
-test("§7 a follower does not campaign before it has handed its new snapshot to the shell", () => {
+test("§7 a follower does not campaign until its received snapshot has been returned in a Ready", () => {
   const replica = new TestReplica({});
   replica.node.step(chunk({ term: 2 }), 0);
   replica.node.campaign(10_000);
   assert.equal(replica.status.role, "follower");
 });
 
-test("§7 an acknowledgement that arrives during a snapshot, and reaches it, ends the snapshot", () => {
+test("§7 an acknowledgement that reaches the snapshot's index ends the snapshot transfer", () => {
   const replica = leaderAheadOfC(5);
   const probe = one(replica.tick(), "AppendEntries", "C");
   replica.step(refused(probe, { lastIndex: 1, lastTerm: 1 }));
@@ -315,7 +315,7 @@ test("§7 an acknowledgement that arrives during a snapshot, and reaches it, end
   assert.equal(replica.status.progress.get("C")?.state, "replicate");
 });
 
-test("§7 a snapshot of the same index as the present one is not taken either", () => {
+test("§7 compact() ignores an index equal to the current snapshot's index", () => {
   const replica = leader();
   settle(replica, replica.propose("x"));
   replica.node.compact({ index: 2, state: STATE, keepEntries: 1 });
@@ -332,7 +332,7 @@ function chunkForC(replica: TestReplica, ticks: number): InstallSnapshot {
   return last;
 }
 
-test("§7 a transfer under way is finished, however often the leader compacts and however late the answers are", () => {
+test("§7 a snapshot transfer completes despite repeated compactions and late responses", () => {
   const replica = leaderAheadOfC(5);
   const chunks = [one(refusalOfC(replica), "InstallSnapshot", "C")];
   for (let last = chunks[0]; last !== undefined; last = chunks.at(-1)) {
@@ -349,20 +349,20 @@ test("§7 a transfer under way is finished, however often the leader compacts an
     STATE.byteLength,
   );
   const { state, matchIndex } = replica.status.progress.get("C") ?? {};
-  assert.deepEqual([state, matchIndex], ["replicate", 6], "what came since is still in the log");
+  assert.deepEqual([state, matchIndex], ["replicate", 6], "the later entries are still in the log");
 });
 
-test("§7 a follower that was dead before it took anything gets the newest snapshot", () => {
+test("§7 a follower that was down before it acknowledged any chunk is offered the newest snapshot", () => {
   const replica = leaderAheadOfC(5);
   refusalOfC(replica);
   assert.equal(replica.node.isSendingSnapshot, true);
   settle(replica, replica.propose("newer"), ["B"]);
   replica.node.compact({ index: 7, state: STATE });
   assert.equal(chunkForC(replica, 60).lastIncludedIndex, 7);
-  assert.equal(replica.node.isSendingSnapshot, false, "who does not answer receives nothing");
+  assert.equal(replica.node.isSendingSnapshot, false, "an unresponsive follower gets no snapshot data");
 });
 
-test("§7 a follower that has installed an older snapshot than the one on its way gets entries, if the log still has them", () => {
+test("§7 a follower that installed an older snapshot gets log entries instead of the newer snapshot if possible", () => {
   const replica = leaderAheadOfC(5, { snapshotChunkBytesMax: 1000 });
   const first = one(refusalOfC(replica), "InstallSnapshot", "C");
   for (const text of ["x", "y", "z"]) settle(replica, replica.propose(text), ["B"]);
@@ -372,7 +372,7 @@ test("§7 a follower that has installed an older snapshot than the one on its wa
   assert.deepEqual([next.prevLogIndex, next.entries.length], [6, 3]);
 });
 
-test("§7 compaction keeps what followers that answer still need, within catchUpBytesMax", () => {
+test("§7 compaction keeps the entries that responsive followers still need, up to catchUpBytesMax", () => {
   const keptFor = (matchIndexOfC: number, setup: Setup = {}) => {
     const replica = leader(setup);
     const late = ["1", "2", "3"].flatMap((text) => {
@@ -392,14 +392,14 @@ test("§7 compaction keeps what followers that answer still need, within catchUp
   assert.equal(keptFor(1, { catchUpBytesMax: 74 }), 0);
 });
 
-test("§7 a new leader forgets nothing before it knows what its followers have", () => {
+test("§7 a new leader discards no entries until it knows its followers' progress", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1], { commitIndex: 3 }) });
   elect(replica);
   replica.node.compact({ index: 3, state: STATE });
   assert.equal(replica.node.firstIndex, 1);
 });
 
-test("§7 a follower may take its own snapshot while one of its leader is on its way in", () => {
+test("§7 a follower can take a local snapshot while a snapshot from the leader awaits installation", () => {
   const replica = new TestReplica({ past: pastOf([1, 1, 1], { commitIndex: 2 }) });
   replica.drain();
   replica.node.step(chunk({ term: 2, membership: membershipOf(["A", "B", "D"]) }), 0);
@@ -411,7 +411,7 @@ test("§7 a follower may take its own snapshot while one of its leader is on its
   assert.deepEqual([replica.node.firstIndex, replica.node.commitIndex], [6, 5]);
   const ready = replica.node.ready();
   const newer = replica.node.snapshotAt({ index: 2, state: bytes("mine") });
-  assert.equal(newer, ready.snapshot, "an older snapshot must not replace what the Ready has brought");
+  assert.equal(newer, ready.snapshot, "an older snapshot must not replace the snapshot in the Ready");
   replica.node.compact({ index: newer.lastIncludedIndex, state: newer.state });
   assert.deepEqual(replica.node.membershipAt(2).voters, ["A", "B", "D"]);
   replica.carryOut(ready);

@@ -64,7 +64,7 @@ function stuckFor(stuck: readonly NodeId[], setup?: Setup): Cluster {
   return cluster;
 }
 
-test("a leader whose entries are lost again on new streams hands over", () => {
+test("a leader transfers leadership if its entries are lost again after it reconnects", () => {
   const cluster = stuckFor(["B", "C"]);
   cluster.reopenAfter(40);
   assert.equal(cluster.leaders, "A1");
@@ -73,13 +73,13 @@ test("a leader whose entries are lost again on new streams hands over", () => {
   assert.equal(cluster.nodes.get("B")?.status.commitIndex, 2);
 });
 
-test("it hands over to the follower with the longest log", () => {
+test("a leader with stalled replication transfers leadership to the follower with the longest log", () => {
   const cluster = stuckFor(["B", "C", "E"], { voters: ["A", "B", "C", "D", "E"] });
   for (const ticks of [40, 40]) cluster.reopenAfter(ticks);
   assert.equal(cluster.leaders, "D2");
 });
 
-test("it gives up its lease, also if no follower receives the request", () => {
+test("a leader with stalled replication gives up its lease, even if its TimeoutNow is lost", () => {
   const cluster = stuckFor(["B", "C"], { leaseReads: true });
   for (const node of ["B", "C"].flatMap((id) => cluster.nodes.get(id) ?? [])) {
     const step = node.step.bind(node);
@@ -91,7 +91,7 @@ test("it gives up its lease, also if no follower receives the request", () => {
   assert.deepEqual([cluster.leaders, cluster.a.node.lease], ["A1", false]);
 });
 
-test("a leader stays if its slow streams deliver between their breaks", () => {
+test("a leader keeps leading if its slow connections deliver entries between disconnects", () => {
   const cluster = stuckFor(["B", "C"]);
   for (let entry = 0; entry < 3; entry++) {
     cluster.reopenAfter(40);
@@ -102,19 +102,19 @@ test("a leader stays if its slow streams deliver between their breaks", () => {
   assert.deepEqual([cluster.leaders, cluster.a.status.commitIndex], ["A1", 4]);
 });
 
-test("a leader stays if its streams break several times within an election timeout", () => {
+test("a leader keeps leading if its connections are reset several times within one election timeout", () => {
   const cluster = stuckFor(["B", "C"]);
   for (const ticks of [40, 2, 2]) cluster.reopenAfter(ticks);
   assert.equal(cluster.leaders, "A1");
 });
 
-test("a leader stays if its entries reach a quorum", () => {
+test("a leader with one stalled follower keeps leading while its entries reach a quorum", () => {
   const cluster = stuckFor(["B"]);
   for (const ticks of [40, 40, 40]) cluster.reopenAfter(ticks);
   assert.deepEqual([cluster.leaders, cluster.a.status.commitIndex], ["A1", 2]);
 });
 
-test("a leader stays, and serves reads, if the others are no quorum without it", () => {
+test("a leader with stalled replication keeps serving reads if the followers have no quorum without it", () => {
   const cluster = stuckFor(["B"]);
   cluster.nodes.delete("C");
   cluster.send(cluster.a.propose("only the leader has this"));

@@ -26,7 +26,7 @@ function pair(): { a: TestReplica; b: TestReplica; deliver: (messages: readonly 
   return { a, b, deliver: (messages) => messages.flatMap((sent) => b.step(sent)).flatMap((answer) => a.step(answer)) };
 }
 
-test("an entry that needs five election timeouts is sent once, and deposes no leader", () => {
+test("stream transport: an entry delayed by five election timeouts is sent once and causes no election", () => {
   const { a, b, deliver } = pair();
   const stream = a.propose("large");
   for (let tick = 0; tick < 50; tick++) {
@@ -39,7 +39,7 @@ test("an entry that needs five election timeouts is sent once, and deposes no le
   assert.deepEqual([a.status.role, a.status.commitIndex], ["leader", 2]);
 });
 
-test("heartbeats overtake also while new entries leave at every tick", () => {
+test("stream transport: heartbeats bypass queued entries even if new entries are sent on every tick", () => {
   const { a } = pair();
   a.propose("first");
   for (let tick = 0; tick < 5; tick++) {
@@ -49,14 +49,14 @@ test("heartbeats overtake also while new entries leave at every tick", () => {
   }
 });
 
-test("a read doesn't wait for the entries in flight", () => {
+test("stream transport: a read does not wait for in-flight entries", () => {
   const { a, deliver } = pair();
   a.propose("large");
   deliver(overtaking(a.read("r")));
   assert.deepEqual(a.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("a follower learns of a commit while later entries are in flight", () => {
+test("stream transport: a follower learns of a commit while later entries are in flight", () => {
   const { a, b, deliver } = pair();
   const first = a.propose("x");
   a.propose("large");
@@ -65,14 +65,14 @@ test("a follower learns of a commit while later entries are in flight", () => {
   assert.equal(b.status.commitIndex, 2);
 });
 
-test("a lost entry is sent again after one heartbeat interval, even if it was the last", () => {
+test("stream transport: a lost final entry is resent after one heartbeat interval", () => {
   const { a, deliver } = pair();
   a.propose("lost");
   const probe = deliver(a.tick());
   assert.deepEqual(entriesIn(deliver(probe)), [2]);
 });
 
-test("the messages behind a gap cause one repetition, however late they are refused", () => {
+test("stream transport: several rejections caused by one lost message trigger only one retransmission", () => {
   const { a, deliver } = pair();
   a.propose("lost");
   const behindGap = ["x", "y", "z"].flatMap((text) => a.propose(text));
@@ -83,7 +83,7 @@ test("the messages behind a gap cause one repetition, however late they are refu
   assert.deepEqual(entriesIn(again), [2, 3, 4, 5]);
 });
 
-test("probes carry no entries, however often they are repeated", () => {
+test("stream transport: log probes carry no entries, even when they are repeated", () => {
   const a = new TestReplica({ ...PAIR, past: pastOf([1, 1, 1]) });
   const first = one(elect(a), "AppendEntries");
   const second = one(a.step(refused(first, { lastIndex: 1, lastTerm: 1 })), "AppendEntries");
@@ -100,12 +100,12 @@ test("a follower whose last acknowledged entry is compacted still accepts heartb
   assert.equal(one(c.step(heartbeat), "AppendEntriesResponse").success, true);
 });
 
-test("by default no message is marked", () => {
+test("the default datagram transport sets mayOvertake on no message", () => {
   const a = leader();
   assert.deepEqual(overtaking([...a.tick(), ...a.propose("x"), ...a.read("r"), ...a.tick(6)]), []);
 });
 
-test("an unknown transport is refused, and so is a stream with thrifty replication", () => {
+test("raftConfig rejects an unknown transport, and the stream transport with thrifty replication", () => {
   assert.throws(() => raftConfig({ id: "A", transport: "tcp" as "stream" }), {
     message: "transport is tcp; allowed is datagram or stream",
   });

@@ -21,7 +21,7 @@ function everything(term: number): Message[] {
   ];
 }
 
-test("§5.1 a server that sees a larger term takes it over", () => {
+test("§5.1 a server adopts a higher term from any message", () => {
   for (const message of everything(5)) {
     const replica = new TestReplica({ past: pastOf([1]), voters: ["B", "C"], now: 0 });
     replica.now = 1_000;
@@ -43,7 +43,7 @@ test("§5.1 a leader or candidate that sees a larger term becomes a follower", (
   assert.deepEqual([old.status.role, old.status.term, old.status.leader], ["follower", 2, undefined]);
 });
 
-test("§5.1 messages of an older term change nothing", () => {
+test("§5.1 messages with a stale term do not change a server's state", () => {
   for (const message of everything(2)) {
     const replica = new TestReplica({ past: pastOf([1, 3]) });
     const before = replica.status;
@@ -53,7 +53,7 @@ test("§5.1 messages of an older term change nothing", () => {
   }
 });
 
-test("§5.1 a leader ignores answers of an older term", () => {
+test("§5.1 a leader ignores responses with a stale term", () => {
   const replica = leader();
   const { term } = replica.status;
   replica.propose("x");
@@ -62,7 +62,7 @@ test("§5.1 a leader ignores answers of an older term", () => {
   assert.equal(replica.status.commitIndex, 1);
 });
 
-test("§5.1 a request of an older term is refused with the current term, so that its sender learns it", () => {
+test("§5.1 a request with a stale term is rejected, and the response carries the current term", () => {
   const replica = new TestReplica({ past: pastOf([3]) });
   assert.deepEqual(
     replica.step(append({ term: 2 })).map((m) => [m.type, m.term]),
@@ -87,7 +87,7 @@ test("§5.1 a heartbeat of an older term does not restart the election timer", (
   assert.equal(replica.status.role, "pre-candidate");
 });
 
-test("§5.1 a larger term clears the vote, the same term keeps it", () => {
+test("§5.1 votedFor is cleared only when the term increases", () => {
   const replica = new TestReplica({});
   replica.step(requestVote({ term: 1, from: "B" }));
   replica.step(append({ term: 1, from: "C" }));
@@ -110,7 +110,7 @@ test("§5.1 messages for another server are ignored", () => {
   assert.equal(replica.status.term, 0);
 });
 
-test("Figure 2: the term is durable before any answer in it", () => {
+test("Figure 2: a new term is persisted before any response in that term is sent", () => {
   const replica = new TestReplica({});
   replica.node.step(append({ term: 4 }), 0);
   const ready = replica.node.ready();
@@ -119,7 +119,7 @@ test("Figure 2: the term is durable before any answer in it", () => {
   assert.equal(only(ready.messagesAfterPersist, "AppendEntriesResponse").length, 1);
 });
 
-test("Figure 2: the vote is durable before it leaves", () => {
+test("Figure 2: a vote is persisted before the RequestVote response is sent", () => {
   const replica = new TestReplica({});
   replica.node.step(requestVote({ term: 4 }), 0);
   const ready = replica.node.ready();
@@ -159,7 +159,7 @@ test("Figure 2: a candidate asks for votes only when its own vote is durable", (
   assert.equal(only(ready.messagesAfterPersist, "RequestVote").length, 2);
 });
 
-test("Figure 2: its own vote counts only when it is durable", () => {
+test("Figure 2: a candidate counts its own vote only after the vote is persisted", () => {
   const replica = new TestReplica({});
   replica.campaign();
   replica.node.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true }, 0);
@@ -170,7 +170,7 @@ test("Figure 2: its own vote counts only when it is durable", () => {
   assert.equal(replica.status.role, "leader");
 });
 
-test("Figure 2: that older writes have ended does not make the vote durable", () => {
+test("Figure 2: the completion of earlier disk writes does not make a candidate's own vote count", () => {
   const replica = new TestReplica({});
   replica.node.step(append({ term: 1, entries: log([1]) }), 0);
   const entries = replica.node.ready();
@@ -185,7 +185,7 @@ test("Figure 2: that older writes have ended does not make the vote durable", ()
   assert.equal(replica.status.role, "leader");
 });
 
-test("Figure 2: a single voter leads when its vote is durable, and commits when its entry is", () => {
+test("Figure 2: a single voter leads only after persisting its vote, and commits only after persisting the entry", () => {
   const replica = new TestReplica({ voters: ["A"] });
   replica.node.campaign(0);
   const vote = replica.node.ready();
@@ -208,7 +208,7 @@ test("Figure 2: after a restart a server still knows its term and whom it voted 
   assert.equal(one(after.step(requestVote({ term: 6, from: "B" })), "RequestVoteResponse").voteGranted, true);
 });
 
-test("Figure 2: after a restart a server still has its log, and applies again only what its state machine lacks", () => {
+test("Figure 2: a restarted server keeps its log, and applies only the committed entries after lastApplied", () => {
   const past = pastOf([1, 1, 2], { commitIndex: 2 });
   const replica = new TestReplica({ past: { ...past, lastApplied: 1 } });
   replica.drain();
@@ -223,7 +223,7 @@ test("Figure 2: the durable commit index never exceeds the durable log", () => {
   assert.ok((ready.hardState?.commitIndex ?? 0) <= (ready.entries.at(-1)?.index ?? 0));
 });
 
-test("Figure 2: a leader that restarts is a follower of the same term and opens a new one", () => {
+test("Figure 2: a leader restarts as a follower, and needs a new term to lead again", () => {
   const before = leader();
   const after = new TestReplica({ past: before.past });
   assert.deepEqual([after.status.role, after.status.term], ["follower", 1]);
@@ -231,13 +231,13 @@ test("Figure 2: a leader that restarts is a follower of the same term and opens 
   assert.equal(after.status.term, 2);
 });
 
-test("Figure 2: an impossible past is refused", () => {
+test("Figure 2: RaftNode rejects inconsistent persistent state", () => {
   assert.throws(() => new TestReplica({ past: pastOf([1], { commitIndex: 2 }) }), /commit index/);
   assert.throws(() => new TestReplica({ past: pastOf([3], { currentTerm: 2 }) }), /durable term/);
   assert.throws(() => new TestReplica({ past: { ...pastOf([1]), lastApplied: 2 } }), /commit index/);
 });
 
-test("a state machine that survived a restart may be ahead of the commit index, which needs no sync", () => {
+test("a restarted node raises its commit index to lastApplied, because the commit index is not synced", () => {
   const replica = new TestReplica({ past: { ...pastOf([1, 1, 1], { commitIndex: 1 }), lastApplied: 2 } });
   replica.drain();
   assert.deepEqual([replica.node.commitIndex, replica.node.lastApplied, replica.applied], [2, 2, []]);

@@ -125,12 +125,12 @@ export class TestReplica {
     const promise = durabilityPromisedBy(message);
     if (promise === undefined) return;
     const { hardState, snapshot, entries } = this.disk;
-    assert.ok(hardState.currentTerm >= promise.term, `${message.type} left before its term was durable`);
+    assert.ok(hardState.currentTerm >= promise.term, `${message.type} was sent before its term was durable`);
     if (promise.votedFor !== undefined && hardState.currentTerm === promise.term) {
-      assert.equal(hardState.votedFor, promise.votedFor, `${message.type} left before its vote was durable`);
+      assert.equal(hardState.votedFor, promise.votedFor, `${message.type} was sent before its vote was durable`);
     }
     const lastIndex = entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
-    assert.ok(lastIndex >= (promise.lastIndex ?? 0), `${message.type} left before its entries were durable`);
+    assert.ok(lastIndex >= (promise.lastIndex ?? 0), `${message.type} was sent before its entries were durable`);
   }
 }
 
@@ -138,7 +138,7 @@ export class TestReplica {
 export function settle(replica: TestReplica, messages: readonly Message[], from?: readonly NodeId[]): Message[] {
   const all = [...messages];
   for (let at = 0; at < all.length; at++) {
-    assert.ok(all.length < 10_000, "the conversation ends");
+    assert.ok(all.length < 10_000, "the message exchange does not terminate");
     const message = all[at];
     const answer = message === undefined ? undefined : friendlyAnswer(message);
     if (answer !== undefined && (from?.includes(answer.from) ?? true)) all.push(...replica.step(answer));
@@ -154,7 +154,7 @@ export function elect(replica: TestReplica, from?: readonly NodeId[]): Message[]
   let messages: Message[] = [];
   const leads = () => replica.status.role === "leader";
   for (let ticks = 0; !leads(); ticks++) {
-    assert.ok(ticks < 1000, "the node is elected in the end");
+    assert.ok(ticks < 1000, "the node was not elected");
     messages = replica.tick();
     for (let round = 0; round < 2 && !leads(); round++) {
       const answers = messages.flatMap((message) => friendlyAnswer(message) ?? []);

@@ -21,19 +21,19 @@ function carrying(messages: readonly Message[]): AppendEntries[] {
   return only(messages, "AppendEntries").filter((message) => message.entries.length > 0);
 }
 
-test("thrifty: a new entry goes to a bare majority", () => {
+test("thrifty replication: a new entry is sent only to a minimal quorum", () => {
   assert.equal(thriftyLeader().propose("x").length, 2);
   assert.equal(thriftyLeader({ voters: ["A", "B", "C"] }).propose("x").length, 1);
 });
 
-test("thrifty: with the answers of that majority it is committed, without a further message", () => {
+test("thrifty replication: a minimal quorum commits an entry without any further messages", () => {
   const replica = thriftyLeader();
   const all = settle(replica, replica.propose("x"));
   assert.equal(all.length, 2);
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("thrifty: the next entry goes to those that rested", () => {
+test("thrifty replication: the next entry goes to the followers that were skipped for the previous entry", () => {
   const replica = thriftyLeader();
   settle(replica, replica.tick());
   const first = settle(replica, replica.propose("x"));
@@ -42,7 +42,7 @@ test("thrifty: the next entry goes to those that rested", () => {
   assert.deepEqual([...receivers(first), ...receivers(second)].sort(), ["B", "C", "D", "E"]);
 });
 
-test("thrifty: a skipped follower gets everything with its next turn", () => {
+test("thrifty replication: a skipped follower receives the missed entries with the next entry", () => {
   const replica = thriftyLeader();
   settle(replica, replica.tick());
   settle(replica, replica.propose("x"));
@@ -55,7 +55,7 @@ test("thrifty: a skipped follower gets everything with its next turn", () => {
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("thrifty: in an idle period a skipped follower gets entries and commit index with its heartbeat", () => {
+test("thrifty replication: when idle, heartbeats bring skipped followers the entries and the commit index", () => {
   const replica = thriftyLeader();
   settle(replica, replica.propose("x"));
   const heartbeats = only(settle(replica, replica.tick(4)), "AppendEntries");
@@ -67,7 +67,7 @@ test("thrifty: in an idle period a skipped follower gets entries and commit inde
   );
 });
 
-test("thrifty: when an answer stays away the entry goes to the others", () => {
+test("thrifty replication: if a follower does not respond, the entry is sent to other followers", () => {
   const replica = thriftyLeader();
   const first = replica.propose("x");
   const silent = receivers(first).slice(0, 1);
@@ -82,7 +82,7 @@ test("thrifty: when an answer stays away the entry goes to the others", () => {
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("thrifty: those that left the last message unanswered come after those that answered", () => {
+test("thrifty replication: the leader prefers followers that responded to their last message", () => {
   const replica = thriftyLeader({ electionTimeoutTicks: 200, heartbeatTicks: 90 });
   const silent = receivers(replica.propose("x"));
   const others = FIVE.filter((id) => id !== "A" && !silent.includes(id));
@@ -92,7 +92,7 @@ test("thrifty: those that left the last message unanswered come after those that
   assert.deepEqual(receivers(replica.propose("y")), others);
 });
 
-test("thrifty: an answer ends that suspicion", () => {
+test("thrifty replication: a response resets the follower's count of missed responses", () => {
   const replica = thriftyLeader();
   const silent = receivers(replica.propose("x"));
   for (let tick = 0; tick < 8; tick++) settle(replica, replica.tick());
@@ -102,7 +102,7 @@ test("thrifty: an answer ends that suspicion", () => {
   );
 });
 
-test("thrifty: with two of five dead everything is still committed", () => {
+test("thrifty replication: all entries commit while two of five voters are down", () => {
   const replica = thriftyLeader();
   for (let at = 0; at < 20; at++) {
     settle(replica, replica.propose(`${at}`), ["C", "E"]);
@@ -112,7 +112,7 @@ test("thrifty: with two of five dead everything is still committed", () => {
   assert.equal(replica.status.role, "leader");
 });
 
-test("thrifty: a follower known to be silent is not counted on", () => {
+test("thrifty replication: new entries are not sent to followers that are known to be unresponsive", () => {
   const replica = thriftyLeader({ electionTimeoutTicks: 60 });
   for (let at = 0; at < 10; at++) {
     settle(replica, replica.propose(`${at}`), ["C", "E"]);
@@ -121,7 +121,7 @@ test("thrifty: a follower known to be silent is not counted on", () => {
   assert.deepEqual(receivers(carrying(replica.propose("now"))), ["C", "E"]);
 });
 
-test("thrifty: a follower that receives a snapshot does not stand for a majority", () => {
+test("thrifty replication: a follower that is receiving a snapshot is not chosen for the quorum", () => {
   const replica = thriftyLeader({ voters: ["A", "B", "C"], snapshotChunkBytesMax: 1 });
   for (let at = 0; at < 4; at++) settle(replica, replica.propose(`${at}`), ["B"]);
   for (let tick = 0; tick < 3; tick++) settle(replica, replica.tick(), ["B"]);
@@ -131,7 +131,7 @@ test("thrifty: a follower that receives a snapshot does not stand for a majority
   assert.deepEqual(receivers(carrying(replica.propose("x"))), ["B"]);
 });
 
-test("thrifty: learners are not in the bare majority, and get the log with their heartbeats", () => {
+test("thrifty replication: learners are not chosen for the quorum, and receive entries with heartbeats", () => {
   const replica = thriftyLeader({ voters: ["A", "B", "C"], learners: ["L"] });
   assert.notDeepEqual(receivers(settle(replica, replica.propose("x"))), ["L"]);
   assert.equal(replica.status.commitIndex, 2);
@@ -139,7 +139,7 @@ test("thrifty: learners are not in the bare majority, and get the log with their
   assert.equal(replica.status.progress.get("L")?.matchIndex, 2);
 });
 
-test("thrifty: in a joint configuration both bare majorities get the entry at once", () => {
+test("thrifty replication: in a joint configuration, an entry is sent to both quorums immediately", () => {
   const replica = thriftyLeader({ voters: ["A", "B", "C"] });
   const entering = ["D", "E"].map((id) => ({ type: "add-voter", id }) as const);
   const leaving = ["B", "C"].map((id) => ({ type: "remove", id }) as const);
@@ -149,7 +149,7 @@ test("thrifty: in a joint configuration both bare majorities get the entry at on
   assert.deepEqual(asked, ["D", "E", "B"]);
 });
 
-test("thrifty: a joint configuration that adds servers is reached and left", () => {
+test("thrifty replication: a joint consensus change that adds three voters completes", () => {
   const replica = thriftyLeader({ voters: ["A", "B", "C"] });
   const changes = ["D", "E", "F"].map((id) => ({ type: "add-voter", id }) as const);
   assert.equal(replica.node.proposeMembership(changes, replica.now).accepted, true);
@@ -159,7 +159,7 @@ test("thrifty: a joint configuration that adds servers is reached and left", () 
   assert.equal(replica.status.commitIndex, replica.status.lastIndex);
 });
 
-test("thrifty: a read round asks a bare majority", () => {
+test("thrifty replication: ReadIndex heartbeats go only to a minimal quorum", () => {
   const replica = thriftyLeader();
   const round = replica.read("r");
   assert.equal(round.length, 2);
@@ -167,7 +167,7 @@ test("thrifty: a read round asks a bare majority", () => {
   assert.equal(replica.reads.length, 1);
 });
 
-test("thrifty: a lost read round goes to others", () => {
+test("thrifty replication: lost ReadIndex heartbeats are resent to other followers", () => {
   const replica = thriftyLeader();
   const silent = receivers(replica.read("r"));
   const others = FIVE.filter((id) => !silent.includes(id));
@@ -175,7 +175,7 @@ test("thrifty: a lost read round goes to others", () => {
   assert.equal(replica.reads.length, 1);
 });
 
-test("thrifty: entries that go out anyway carry the read round", () => {
+test("thrifty replication: a ReadIndex round is piggybacked on outgoing entries", () => {
   const replica = thriftyLeader();
   replica.node.propose(bytes("x"), replica.now);
   replica.node.readIndex("r", replica.now);
@@ -184,7 +184,7 @@ test("thrifty: entries that go out anyway carry the read round", () => {
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("thrifty: a heartbeat asks for an answer only where it says something", () => {
+test("thrifty replication: idle heartbeats do not request a response from every follower", () => {
   const replica = thriftyLeader();
   settle(replica, replica.propose("x"));
   settle(replica, replica.tick(4));
@@ -193,26 +193,26 @@ test("thrifty: a heartbeat asks for an answer only where it says something", () 
   assert.ok(heartbeats.filter((message) => message.replyWanted).length < 4);
 });
 
-test("thrifty: a follower is silent when no answer is wanted, but a refusal is always sent", () => {
+test("thrifty replication: without replyWanted, a follower responds only to reject the message", () => {
   const follower = new TestReplica({});
   assert.deepEqual(follower.step(append({ term: 1, replyWanted: false })), []);
   const answer = follower.step(append({ term: 1, replyWanted: false, prevLogIndex: 5, prevLogTerm: 1 }));
   assert.equal(one(answer, "AppendEntriesResponse").success, false);
 });
 
-test("thrifty: an idle leader hears of a majority often enough to stay in office", () => {
+test("thrifty replication: an idle leader gets enough responses to pass CheckQuorum", () => {
   const replica = thriftyLeader({ electionTimeoutTicks: 10 });
   for (let tick = 0; tick < 100; tick++) settle(replica, replica.tick());
   assert.equal(replica.status.role, "leader");
 });
 
-test("thrifty: a leader that is cut off steps down like any other", () => {
+test("thrifty replication: a partitioned leader steps down", () => {
   const replica = thriftyLeader();
   replica.tick(20);
   assert.equal(replica.status.role, "follower");
 });
 
-test("thrifty: an entry refused because one before it was lost is repaired at once", () => {
+test("thrifty replication: entries are resent immediately after a rejection caused by a lost message", () => {
   const replica = thriftyLeader({ voters: ["A", "B"] });
   replica.propose("lost");
   const arrived = one(replica.propose("arrived"), "AppendEntries");

@@ -9,12 +9,12 @@ function transfer(replica: TestReplica, target = "B") {
   return replica.drain();
 }
 
-test("dissertation §3.10 a target whose log is complete is told at once to start an election", () => {
+test("dissertation §3.10 an up-to-date transfer target is sent TimeoutNow immediately", () => {
   const replica = leader();
   assert.deepEqual(transfer(replica), [{ type: "TimeoutNow", from: "A", to: "B", term: 1 }]);
 });
 
-test("dissertation §3.10 a target that is behind is brought up to date first", () => {
+test("dissertation §3.10 a lagging transfer target is sent TimeoutNow only after it catches up", () => {
   const replica = leader();
   const sent = replica.propose("x");
   assert.deepEqual(only(transfer(replica), "TimeoutNow"), []);
@@ -22,7 +22,7 @@ test("dissertation §3.10 a target that is behind is brought up to date first", 
   assert.equal(one(after, "TimeoutNow").to, "B");
 });
 
-test("dissertation §3.10 a target that is behind even gets a snapshot first", () => {
+test("dissertation §3.10 a transfer target behind the compacted log gets a snapshot before TimeoutNow", () => {
   const replica = leader();
   settle(replica, replica.propose("x"), ["C"]);
   replica.node.compact({ index: 2, state: bytes("state"), keepEntries: 0 });
@@ -34,7 +34,7 @@ test("dissertation §3.10 a target that is behind even gets a snapshot first", (
   assert.deepEqual(order, ["InstallSnapshot", "TimeoutNow"]);
 });
 
-test("dissertation §3.10 during a transfer the leader takes no proposals and no changes", () => {
+test("dissertation §3.10 the leader rejects proposals and membership changes during a leadership transfer", () => {
   const replica = leader();
   transfer(replica);
   const proposed = replica.node.propose(bytes("x"), replica.now);
@@ -50,7 +50,7 @@ test("dissertation §3.10 a lost TimeoutNow is sent again", () => {
   assert.equal(only(replica.tick(1), "TimeoutNow").length, 1);
 });
 
-test("dissertation §3.10 after an election timeout the transfer is given up, and the leader serves again", () => {
+test("dissertation §3.10 a leadership transfer is aborted after an election timeout, and proposals resume", () => {
   const replica = leader();
   replica.propose("never at B");
   transfer(replica);
@@ -61,7 +61,7 @@ test("dissertation §3.10 after an election timeout the transfer is given up, an
   assert.deepEqual(only(replica.tick(5), "TimeoutNow"), []);
 });
 
-test("dissertation §3.10 a dead target ends the transfer as well", () => {
+test("dissertation §3.10 a leadership transfer to a dead target times out", () => {
   const replica = leader();
   for (let tick = 0; tick < 30; tick++) settle(replica, replica.tick(), ["C"]);
   transfer(replica);
@@ -69,7 +69,7 @@ test("dissertation §3.10 a dead target ends the transfer as well", () => {
   replica.propose("y");
 });
 
-test("dissertation §3.10 the target starts an election without waiting and without PreVote", () => {
+test("dissertation §3.10 TimeoutNow starts an election immediately, without PreVote", () => {
   const target = new TestReplica({});
   target.step(append({ term: 1, entries: log([1]) }));
   const sent = target.step({ type: "TimeoutNow", from: "B", to: "A", term: 1 });
@@ -83,14 +83,14 @@ test("dissertation §3.10 the target starts an election without waiting and with
   );
 });
 
-test("dissertation §3.10 its request says that the leader itself wants it, so that voters do not protect the leader", () => {
+test("dissertation §3.10 a RequestVote with leadershipTransfer is granted despite an active leader", () => {
   const voter = new TestReplica({});
   voter.step(append({ term: 1 }));
   const request = requestVote({ term: 2, from: "C", leadershipTransfer: true });
   assert.equal(one(voter.step(request), "RequestVoteResponse").voteGranted, true);
 });
 
-test("dissertation §3.10 the old leader votes for the target and follows it", () => {
+test("dissertation §3.10 the old leader votes for the transfer target and follows it", () => {
   const replica = leader();
   transfer(replica);
   const request = requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true });
@@ -99,7 +99,7 @@ test("dissertation §3.10 the old leader votes for the target and follows it", (
   assert.deepEqual([replica.status.role, replica.status.leader], ["follower", "B"]);
 });
 
-test("dissertation §3.10 a target that fails tries again like any server, with PreVote", () => {
+test("dissertation §3.10 a transfer target that loses the election falls back to normal campaigns with PreVote", () => {
   const target = new TestReplica({});
   target.step(append({ term: 1 }));
   target.step({ type: "TimeoutNow", from: "B", to: "A", term: 1 });
@@ -119,13 +119,13 @@ test("dissertation §3.10 a TimeoutNow of an older term is ignored", () => {
   assert.equal(target.status.term, 2);
 });
 
-test("dissertation §3.10 a TimeoutNow that is not the leader's is ignored", () => {
+test("dissertation §3.10 a TimeoutNow from a node other than the leader is ignored", () => {
   const target = new TestReplica({});
   target.step(append({ term: 1, from: "B" }));
   assert.deepEqual(target.step({ type: "TimeoutNow", from: "C", to: "A", term: 1 }), []);
 });
 
-test("dissertation §3.10 a doubled TimeoutNow starts one election", () => {
+test("dissertation §3.10 a duplicate TimeoutNow does not start a second election", () => {
   const target = new TestReplica({});
   target.step(append({ term: 1 }));
   const timeoutNow = { type: "TimeoutNow", from: "B", to: "A", term: 1 } as const;
@@ -134,7 +134,7 @@ test("dissertation §3.10 a doubled TimeoutNow starts one election", () => {
   assert.equal(target.status.term, 2);
 });
 
-test("dissertation §3.10 a candidate, which is at it already, ignores TimeoutNow", () => {
+test("dissertation §3.10 a candidate ignores TimeoutNow", () => {
   const candidate = new TestReplica({});
   candidate.campaign();
   candidate.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true });
@@ -142,7 +142,7 @@ test("dissertation §3.10 a candidate, which is at it already, ignores TimeoutNo
   assert.equal(candidate.status.term, 1);
 });
 
-test("dissertation §3.10 a learner never takes over", () => {
+test("dissertation §3.10 leadership cannot be transferred to a learner", () => {
   const learner = new TestReplica({ id: "L", learners: ["L"] });
   learner.step(append({ term: 1, to: "L" }));
   assert.deepEqual(learner.step({ type: "TimeoutNow", from: "B", to: "L", term: 1 }), []);
@@ -153,7 +153,7 @@ test("dissertation §3.10 a learner never takes over", () => {
   }
 });
 
-test("dissertation §3.10 there is one transfer at a time; the same wish again is the same transfer", () => {
+test("dissertation §3.10 during a transfer, another target is rejected and the same target is a no-op", () => {
   const replica = leader();
   transfer(replica, "B");
   const second = replica.node.transferLeadership("C", replica.now);
@@ -161,12 +161,12 @@ test("dissertation §3.10 there is one transfer at a time; the same wish again i
   assert.deepEqual(transfer(replica, "B"), []);
 });
 
-test("dissertation §3.10 only the leader can hand over", () => {
+test("dissertation §3.10 only the leader accepts transferLeadership", () => {
   const result = new TestReplica({}).node.transferLeadership("B", 0);
   assert.equal(result.accepted ? "" : result.reason, "not-leader");
 });
 
-test("dissertation §3.10 in thrifty mode, too, the target gets what it lacks without waiting for its turn", () => {
+test("dissertation §3.10 with thrifty replication, a transfer target gets its missing entries immediately", () => {
   const replica = leader({ voters: ["A", "B", "C", "D", "E"], replication: "thrifty", heartbeatTicks: 4 });
   const sent = only(settle(replica, replica.propose("x")), "AppendEntries");
   const left = ["B", "C", "D", "E"].find((id) => sent.every((message) => message.to !== id));
@@ -175,7 +175,7 @@ test("dissertation §3.10 in thrifty mode, too, the target gets what it lacks wi
   assert.equal(one(all, "TimeoutNow").to, left);
 });
 
-test("dissertation §3.10 a target that is a voter no longer ends the transfer", () => {
+test("dissertation §3.10 a leadership transfer is aborted if the target is removed from the voters", () => {
   const replica = leader();
   const changes = [{ type: "add-voter", id: "D" } as const, { type: "remove", id: "C" } as const];
   assert.equal(replica.node.proposeMembership(changes, replica.now).accepted, true);

@@ -27,11 +27,11 @@ function electionMs(replica: TestReplica, from: readonly string[]): number {
   return replica.now - began;
 }
 
-test("with the pre-votes of all voters, a restarted node is elected as soon as without the rule", () => {
+test("unanimousStartTicks does not delay an election if all voters grant their pre-votes", () => {
   assert.equal(electionMs(restarted(), ["B", "C"]), electionMs(restarted({ unanimousStartTicks: 0 }), ["B", "C"]));
 });
 
-test("a majority elects it only after the period, and it logs once whom it waits for", () => {
+test("unanimousStartTicks delays an election with only a majority, and the missing voter is logged once", () => {
   const warnings: string[] = [];
   const ms = electionMs(restarted({ logger: { info: () => undefined, warn: (line) => warnings.push(line) } }), ["B"]);
   assert.ok(ms >= 10_000 && ms < 12_000, `${ms} ms`);
@@ -40,11 +40,11 @@ test("a majority elects it only after the period, and it logs once whom it waits
   ]);
 });
 
-test("the rule is off by default", () => {
+test("unanimousStartTicks is disabled by default", () => {
   assert.ok(electionMs(new TestReplica({ past: pastOf([1]) }), ["B"]) < 2000);
 });
 
-test("one refusal stops it, and it supports the node that has refused", () => {
+test("unanimousStartTicks: one PreVote rejection blocks a campaign, and the node supports the rejecting voter", () => {
   const replica = restarted();
   settle(replica, preElection(replica), ["B"]);
   replica.step({ type: "PreVoteResponse", from: "C", to: "A", term: 1, voteGranted: false });
@@ -53,13 +53,13 @@ test("one refusal stops it, and it supports the node that has refused", () => {
   assert.equal(only(answers, "PreVoteResponse")[0]?.voteGranted, true);
 });
 
-test("the period is measured by the clock, so it passes while the process is suspended", () => {
+test("unanimousStartTicks: the wait is measured by the clock, so it elapses while the process is suspended", () => {
   const replica = restarted();
   replica.now += 10_000;
   assert.ok(electionMs(replica, ["B"]) < 2000);
 });
 
-test("a node that starts without a clock counts the period from its first event", () => {
+test("unanimousStartTicks: without an initial time, the wait starts at the node's first input", () => {
   const node = new RaftNode({ id: "A", seed: 1, ...RULE }, { membership: membershipOf(["A", "B", "C"]) });
   const grant = { type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true } as const;
   node.campaign(50_000);
@@ -69,7 +69,7 @@ test("a node that starts without a clock counts the period from its first event"
   assert.equal(node.role, "candidate");
 });
 
-test("a node that has followed a leader replaces it at once when it dies", () => {
+test("unanimousStartTicks does not delay a failover once the node has followed a leader", () => {
   const replica = restarted();
   replica.step(append({ term: 1, prevLogIndex: 1, prevLogTerm: 1 }));
   replica.node.peerDied("B", replica.now);
@@ -77,23 +77,23 @@ test("a node that has followed a leader replaces it at once when it dies", () =>
   assert.equal(replica.status.role, "leader");
 });
 
-test("a node that has led needs only a majority", () => {
+test("unanimousStartTicks no longer applies once the node has been the leader", () => {
   const replica = leader(RULE);
   replica.node.stepDown(replica.now);
   assert.ok(electionMs(replica, ["B"]) < 2000);
 });
 
-test("a transfer of leadership needs no pre-vote", () => {
+test("unanimousStartTicks does not delay a leadership transfer", () => {
   const replica = restarted();
   settle(replica, replica.step({ type: "TimeoutNow", from: "B", to: "A", term: 1 }), ["B"]);
   assert.equal(replica.status.role, "leader");
 });
 
-test("learners aren't waited for, so a lone voter isn't delayed", () => {
+test("unanimousStartTicks ignores learners, so a single voter is not delayed", () => {
   assert.ok(electionMs(restarted({ voters: ["A"], learners: ["B"] }), []) < 2000);
 });
 
-test("during a change of the membership, the voters of both halves are waited for", () => {
+test("unanimousStartTicks: in a joint configuration, a node waits for both the old and the new voters", () => {
   const membership = { ...membershipOf(["A", "B"]), votersOutgoing: ["A", "B", "C"] };
   const past = { ...pastOf([1]), entries: [{ type: "membership", index: 1, term: 1, membership } as const] };
   assert.ok(electionMs(restarted({ past }), ["B"]) >= 10_000);

@@ -252,7 +252,7 @@ function each<T>(list: readonly T[], act: (item: T) => void): void {
 }
 
 function required(word: string | undefined): string {
-  if (word === undefined) throw new Error("a word is missing");
+  if (word === undefined) throw new Error("an argument is missing");
   return word;
 }
 

@@ -72,7 +72,7 @@ export class ScenarioNode {
   }
 
   start(): void {
-    assert(this.#node === undefined, `node ${this.id} runs already`);
+    assert(this.#node === undefined, `node ${this.id} is already running`);
     const { snapshot, entries } = this.#durable;
     this.#log = [...entries];
     this.#baseIndex = snapshot?.lastIncludedIndex ?? 0;

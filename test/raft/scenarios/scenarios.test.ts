@@ -16,7 +16,7 @@ import { runScenario } from "./interpreter.ts";
 const folder = import.meta.dirname;
 const names = globSync("*/*.txt", { cwd: folder }).sort();
 
-test("there are scenarios", () => {
+test("at least 20 Raft scenario files are found", () => {
   assert.ok(names.length >= 20, `only ${names.length} scenarios in ${folder}`);
 });
 
@@ -29,7 +29,7 @@ for (const name of names) {
   });
 }
 
-test("a bad command is reported with its line", () => {
+test("the scenario interpreter reports an invalid command with its line number", () => {
   assert.throws(() => runScenario("# goal\ncluster 1 2 3\nfly 1\n"), /line 3: unknown command fly/);
   assert.throws(() => runScenario("# goal\ncampaign 1\n"), /line 2: campaign 1: a scenario begins with `cluster`/);
   assert.throws(() => runScenario("# goal\ncluster 1\ncrash 7\n"), /line 3: crash 7: there is no node 7/);
