@@ -1,4 +1,4 @@
-// Compares whom etcd and Keelson let in, on generated PKIs.
+// Compares which certificates etcd and Keelson accept, using randomly generated PKIs.
 import { parseArgs } from "node:util";
 import { runCampaign } from "./certificates/campaign.ts";
 import { seedsFrom } from "./differential/campaign.ts";

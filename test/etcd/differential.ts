@@ -1,4 +1,4 @@
-// Compares two servers on random sequences of operations, answer by answer.
+// Differential testing: runs random operation sequences against two servers and compares every response.
 import { parseArgs } from "node:util";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
 import { type CampaignResult, runCampaign, SUBJECTS, seedsFrom } from "./differential/campaign.ts";

@@ -1,5 +1,4 @@
-// Some of the tests against etcd once more, with etcd 3.5. They start the etcd and the etcdctl that come first on the
-// PATH: here those of 3.5.
+// Repeats some of the etcd tests with etcd 3.5, by putting its etcd and etcdctl first on the PATH.
 import path from "node:path";
 import { describe } from "node:test";
 import { ETCD_35, skipWithoutEtcd35 } from "../support/system-programs.ts";

@@ -1,4 +1,4 @@
-// Moving from etcd with one command: `keelson serve` with the flags and the data directory that etcd had.
+// Tests in-place migration from etcd: running `keelson serve` with etcd's flags and data directory.
 import assert from "node:assert/strict";
 import { existsSync, globSync, rmSync } from "node:fs";
 import path from "node:path";
@@ -14,12 +14,12 @@ import { Etcdctl } from "./clients/etcdctl.ts";
 const skip = skipWithout("etcd", "etcdctl");
 const [ROOT, ANN] = ["--user=root:first", "--user=ann:second"];
 
-/** The same member, served by Keelson. */
+/** Returns a Keelson process with the same flags and data directory as the given etcd member. */
 function succeeded({ name, clientUrl, logFile, flags }: MemberProcess): MemberProcess {
   return new MemberProcess({ product: "keelson", name, clientUrl, logFile, flags });
 }
 
-/** Deleted and compacted keys, users, a lease with a key, and last a change that is no write of a key. */
+/** Creates keys, a deletion, a compaction, users and a leased key. The last change is deliberately not a key write. */
 async function fill(endpoint: string): Promise<{ readonly lease: string }> {
   await using client = new Client({ endpoints: [endpoint] });
   for (let from = 0; from < 2000; from += 100)
@@ -29,7 +29,7 @@ async function fill(endpoint: string): Promise<{ readonly lease: string }> {
   const ctl = new Etcdctl(endpoint);
   await ctl.prints("compaction", "--physical", "100");
   const lease = /lease (\S+)/.exec(await ctl.prints("lease", "grant", "6000"))?.[1] ?? "";
-  await addUsers(ctl); // before a put: only then does etcd 3.4 record that it has applied them
+  await addUsers(ctl); // etcd 3.4 records auth changes as applied only at the next put
   await ctl.prints(ROOT, "put", `--lease=${lease}`, "leased", "x");
   await ctl.prints(
     ROOT,
@@ -120,7 +120,7 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
     assert.equal(existsSync(path.join(cluster.directory, "m1/member/identity.json")), false);
     member.start();
     await member.ready();
-    await ctl.prints("put", "another", "write"); // only then etcd notes in its store how far it has applied its log
+    await ctl.prints("put", "another", "write"); // makes etcd save its applied index in the backend
     await member.stop();
     successor.start();
     await successor.ready();

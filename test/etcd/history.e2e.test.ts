@@ -1,5 +1,5 @@
-// `client.history` with etcd, for a user without the role root: complete, or refused by versions that never say that it
-// is.
+// Tests `client.history` against etcd as a non-root user. The call must return the complete history, or fail on etcd
+// releases whose progress notifications cannot show that the history is complete.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";

@@ -1,5 +1,5 @@
-// Generated spellings of flags, variables and files: if etcd starts with them, Keelson accepts them and reads the same
-// values.
+// Generates syntax variants of flags, environment variables and configuration files. If etcd accepts a variant, Keelson
+// must accept it too and parse the same values.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -74,7 +74,7 @@ function asFile(random: Prng, settings: Settings, file: string): Spelling {
   return { words: ["--config-file", file], variables: {}, file: text.replaceAll("\n", random.pick(["\n", "\r\n"])) };
 }
 
-/** The values that etcd logs when it starts; undefined if it refuses to. */
+/** Returns the settings that etcd logs at startup, or undefined if etcd fails to start. */
 async function readByEtcd(program: string, { words, variables }: Spelling): Promise<object | undefined> {
   const env = { PATH: process.env["PATH"], ...variables };
   const child = spawn(program, words, { env, stdio: ["ignore", "ignore", "pipe"] });
@@ -91,7 +91,7 @@ async function readByEtcd(program: string, { words, variables }: Spelling): Prom
   }
 }
 
-/** By the names of the fields in etcd's log. */
+/** Returns the settings that Keelson parses, keyed by the field names in etcd's log. */
 function readByKeelson({ words, variables }: Spelling): Readonly<Record<string, unknown>> {
   const { config } = loadConfig(words, variables);
   const members = config.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`));
@@ -108,7 +108,7 @@ function readByKeelson({ words, variables }: Spelling): Readonly<Record<string, 
   };
 }
 
-/** Whether etcd started with the spelling of this seed. */
+/** Compares both parsers on the configuration for this seed. Returns whether etcd accepted it. */
 async function compare(program: string, seed: number): Promise<boolean> {
   const random = new Prng(seed);
   const directory = temporaryDirectory();

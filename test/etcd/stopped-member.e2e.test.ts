@@ -1,4 +1,4 @@
-// The files of a stopped etcd member: as the source of a restore, and after a migration in place.
+// Tests restoring from a stopped etcd member's directory, and migrating such a directory in place.
 import assert from "node:assert/strict";
 import { copyFileSync, cpSync, existsSync, globSync, renameSync, rmSync, truncateSync, utimesSync } from "node:fs";
 import path from "node:path";
@@ -58,7 +58,7 @@ test("a directory is refused while etcd runs, and if its store lacks entries of 
 
   await startAs("etcd", leader);
   await ctl.prints("put", "any", "key");
-  // The last leader appends a write that is never committed, and so isn't missing.
+  // The last leader appends a write that is never committed. The backend is complete without that write.
   const last = cluster.member(await cluster.leader());
   await new Etcdctl(last.clientUrl).prints("get", "any");
   const others = cluster.members.filter((member) => member !== last);
@@ -92,12 +92,12 @@ test("a restore notices an older store, a missing log, damage, and an etcd that 
   const [first, second] = [await restore(etcd.dataDir), await restore(member)];
   assert.deepEqual([first.revision, first.keys, first.identity.clusterId], [5, 2, second.identity.clusterId]);
 
-  // Larger than one step of a restore, which reports progress after each.
+  // Make the backend large enough for the restore to call `progress` before it finishes.
   await startAs("etcd", etcd);
   for (let count = 0; count < 5; count++) await ctl.run(["put", "large"], { input: "x".repeat(1_000_000) });
   await etcd.stop();
   const target = temporaryDirectory();
-  const progress = (): void => utimesSync(store, 0, 0); // as a write by etcd changes it
+  const progress = (): void => utimesSync(store, 0, 0); // simulates a write by etcd
   await assert.rejects(restoreSnapshot(member, configOf(target), { progress }), /etcd was started while its store/);
   assert.notEqual((await restoreSnapshot(member, configOf(target))).identity.clusterId, first.identity.clusterId);
   await assert.rejects(restore(target), /it is the directory of a Keelson member/);
@@ -117,7 +117,8 @@ test("after a crash at any step of a migration in place, only one of the two pro
   const etcd = cluster.member(0);
   await new Etcdctl(cluster).prints("put", "k", "v");
   await etcd.stop();
-  for (const segment of globSync(path.join(etcd.dataDir, "member/wal/*.wal"))) truncateSync(segment, 65_536); // zeros
+  // Drop padding.
+  for (const segment of globSync(path.join(etcd.dataDir, "member/wal/*.wal"))) truncateSync(segment, 65_536);
   const crashes: string[] = [];
   for (const name of ["makeDirectory", "rename", "write"] as const) {
     const perform = NODE_FILES[name];
@@ -168,7 +169,7 @@ test("a single member with a --wal-dir is migrated in place, and back with Keels
   await startAs("etcd", member);
   assert.equal(await ctl.prints("get", "balance"), "balance\n40\n");
 
-  // The manual's other way back, with etcd's old files.
+  // The second documented rollback procedure, which reuses etcd's old files.
   await member.stop();
   for (const [old, place] of [
     [`${member.dataDir}.keelson/member/snap.etcd`, `${member.dataDir}/member/snap`],

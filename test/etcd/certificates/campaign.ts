@@ -1,4 +1,4 @@
-// Offers generated PKIs to etcd, to Keelson and to the previous release, and compares who gets in.
+// Presents generated certificates to etcd, Keelson and release 915ba75, and compares which ones each accepts.
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { checkOut } from "../../releases/releases.ts";
@@ -20,21 +20,21 @@ export interface CampaignResult {
   readonly summary: string;
 }
 
-/** One offer in one role. */
+/** The result of presenting one certificate in one role. */
 interface Comparison {
   readonly offer: Offer;
   readonly kind: string;
-  /** Undefined if the result is right. */
+  /** Describes the mismatch. Undefined if the result is as expected. */
   readonly failure?: string;
 }
 
-/** Who admitted an offer. */
+/** Which implementations accepted a certificate. */
 interface Admissions {
   readonly etcd: boolean;
   readonly keelson: boolean;
-  /** Only for peers. */
+  /** Release 915ba75. Checked only for peer roles. */
   readonly previous: boolean;
-  /** The same without its faults that lock out sound certificates. */
+  /** Release 915ba75 with fixes for the bugs that make it reject valid certificates. */
   readonly mendedPrevious: boolean;
   /** etcd admits the same certificate if the caller leaves out the CAs that are in the member's CA file. */
   readonly etcdWithoutTrusted: boolean;
@@ -66,8 +66,8 @@ export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promis
 }
 
 /**
- * On a busy machine, a member may give up a connection that it would have accepted. It never does the reverse. So
- * offers with a wrong result are tried again by themselves, and count as admitted if any run admits them.
+ * On a busy machine, a member may drop a connection that it would have accepted, but it never accepts one by accident.
+ * Certificates with an unexpected result are therefore retried, and count as accepted if any run accepts them.
  */
 async function compareSeed(seed: number, previous: string): Promise<readonly Comparison[]> {
   const pki = generatePki(seed);
@@ -104,8 +104,8 @@ async function runAll(pki: Pki, checkout: string): Promise<Run> {
 }
 
 /**
- * etcd refuses a caller that sends a CA with the serial number of a revoked certificate, even one that another CA
- * revoked. If that CA is in the member's CA file, the same caller gets in by not sending it. So etcd does trust this
+ * etcd rejects a caller that sends a CA with the serial number of a revoked certificate, even one that another CA
+ * revoked. If that CA is in the member's CA file, the caller is accepted when it omits it. So etcd does trust this
  * identity.
  */
 async function askWithoutTrusted(pki: Pki): Promise<Outcome> {

@@ -1,5 +1,5 @@
-// The certificates that etcd accepts and Keelson refuses, on purpose. docs/reference/etcd-compatibility.md lists the
-// same.
+// The certificates that etcd accepts and Keelson deliberately rejects. They are also listed in
+// docs/reference/etcd-compatibility.md.
 import { type Issued, REQUIRES_POLICY } from "../../support/pki/issuer.ts";
 import type { Offer, Pki } from "./generate.ts";
 import type { Role } from "./verifiers.ts";
@@ -70,7 +70,7 @@ export const STATED_DIFFERENCES: readonly StatedDifference[] = [
   },
 ];
 
-/** Whether the list of its issuer has the CA. */
+/** Whether a CA's certificate is on its issuer's revocation list. */
 export function isRevoked({ issuerName, profile, serial }: Issued, { revocations }: Pki): boolean {
   const lister = revocations?.issuer.profile.subject.commonName;
   return (

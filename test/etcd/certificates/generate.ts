@@ -1,8 +1,8 @@
-// Generates a PKI from a seed: CAs, the certificates that they sign, a revocation list, allowed names, and the style of
-// the files.
+// Generates a PKI from a seed: CAs, the certificates that they sign, a revocation list, allowed names, and the
+// formatting of the PEM files.
 //
-// The seed decides everything but the keys. Most certificates are sound or have one peculiarity, so that both verdicts
-// are frequent.
+// The seed determines everything except the keys. Most certificates are ordinary or have one unusual property, so that
+// both acceptance and rejection are common.
 import type { KeyObject } from "node:crypto";
 import { Prng } from "../../../src/base/index.ts";
 import { NULL, octets, oid, sequence, value } from "../../support/pki/der-writer.ts";
@@ -24,19 +24,19 @@ export interface Offer {
   readonly leaf: Issued;
   /** The CAs above the leaf, up to the root. */
   readonly issuers: readonly Issued[];
-  /** Sent after the leaf. */
+  /** The chain that is sent after the leaf. */
   readonly sent: readonly Issued[];
-  /** The host by which it is called as a server. */
+  /** The host name that clients connect to when this is a server certificate. */
   readonly host: "127.0.0.1" | "localhost";
   readonly tlsVersion: "TLSv1.2" | "TLSv1.3";
-  /** For reports. */
+  /** Descriptions of the certificate's properties, for failure reports. */
   readonly traits: readonly string[];
 }
 
 export interface Pki {
-  /** The CA file. */
+  /** The contents of the trusted CA file. */
   readonly trusted: readonly Issued[];
-  /** The certificate of the members under test. It is sound. */
+  /** The certificate of the members under test, which is always valid. */
   readonly member: Issued;
   readonly offers: readonly Offer[];
   readonly revocations: { readonly issuer: Issued; readonly serials: readonly bigint[] } | undefined;
@@ -44,7 +44,7 @@ export interface Pki {
   readonly style: PemStyle;
 }
 
-/** A CA with those above it, the root last. */
+/** A CA followed by its issuers, up to the root. */
 interface Lineage {
   readonly cas: readonly Issued[];
   readonly traits: readonly string[];
@@ -132,7 +132,7 @@ const LEAF_TRAITS: Readonly<Record<string, Trait>> = {
   }),
 };
 
-/** Beside 127.0.0.1, so that no member has to look them up. */
+/** Extra host names. They are always listed together with 127.0.0.1, so that members need no DNS lookup. */
 const EXTRA_HOSTS = [
   ...["db-0.db", "*.db", "DB-0.DB", "db-*.db", "*.*", "db-0.*", "*", "db-0.db.", "*.db."],
   ...["db-0.db.example.test", "*.db.example.test", "*.DB.example.test", "*.example.test", "db*.db.example.test"],
@@ -144,13 +144,13 @@ export function generatePki(seed: number): Pki {
   return generator.pki();
 }
 
-/** RSA keys take long to create, so all seeds draw from the same ones. */
+/** RSA keys are slow to generate, so all seeds share this pool. */
 const rsaKeys: KeyObject[] = [];
 
 class Generator {
   readonly #random: Prng;
   readonly #seed: number;
-  /** The next serial number of each CA: they all count from the same one, as in the usual OpenSSL recipe. */
+  /** The next serial number of each CA. All CAs start at the same number, as in a typical OpenSSL setup. */
   readonly #serials = new Map<Issued | undefined, bigint>();
   #rsaKeysUsed = 0;
 
@@ -181,7 +181,7 @@ class Generator {
     };
   }
 
-  /** 48 consecutive seeds have all lengths of the last line of base64. */
+  /** Pads the CA certificate so that 48 consecutive seeds cover every length of the last base64 line. */
   #sizedCa(): Issued {
     const key = newKey("ed25519");
     for (let padding = 0; ; padding++) {
@@ -241,7 +241,7 @@ class Generator {
       ["no chain", []],
     ]);
     const host = random.pick(["127.0.0.1", "localhost"] as const);
-    // In TLS 1.3, OpenSSL withholds a certificate whose signature Go hasn't announced, and etcd would never judge it.
+    // In TLS 1.3, OpenSSL withholds a certificate whose signature Go hasn't announced, and etcd would never see it.
     const isUnannounced = leaf.profile.hash === "sha224" || (cas[0] ?? leaf).privateKey.asymmetricKeyType === "ed448";
     const tlsVersion = isUnannounced || leaf.serial % 4n === 0n ? "TLSv1.2" : "TLSv1.3";
     const all = [...traits, ...own.map(([name]) => name), `sends ${chain}`, tlsVersion];

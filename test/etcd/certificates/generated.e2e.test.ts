@@ -1,4 +1,4 @@
-// etcd and Keelson let in the same clients, servers and peers, on generated PKIs.
+// Checks that etcd and Keelson accept the same client, server and peer certificates from generated PKIs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";

@@ -1,15 +1,15 @@
-// Release 915ba75 without the faults by which it refuses certificates that pass its rules.
+// Checks out release 915ba75 and patches the bugs that make it reject certificates that its own rules allow.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { checkOut } from "../../releases/releases.ts";
 
 const REPAIRS = [
-  // One size of CA in sixteen is ignored.
+  // A PEM line wrapping bug causes CAs of certain lengths (one in sixteen) to be ignored.
   ["tls-context.ts", "/.{64}/g", "/.{64}(?=.)/g"],
-  // A CA is taken for revoked if a certificate with its serial number is.
+  // A CA is treated as revoked if another certificate with the same serial number is revoked.
   ["tls-context.ts", "chainOf(certificate).find(", "[certificate].find("],
-  // An IPv4 address that a certificate has in the form of IPv6 isn't recognized.
+  // IPv4-mapped IPv6 addresses in a certificate are not recognized.
   [
     "caller-address.ts",
     "addresses.includes(address)",

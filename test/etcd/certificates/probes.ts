@@ -1,4 +1,4 @@
-// The other ends of the connections: a client and a server that present exactly one offer, and check nothing.
+// A TLS client and a TLS server that present a given certificate and do not verify their peer.
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import tls from "node:tls";
@@ -11,7 +11,7 @@ function credentialsOf({ leaf, sent, tlsVersion }: Offer): tls.SecureContextOpti
   return { cert, key: leaf.key, ciphers: "DEFAULT@SECLEVEL=0", maxVersion: tlsVersion };
 }
 
-/** Whether a port answers a caller with this certificate. Client and peer ports both serve /version. */
+/** Returns whether a port serves a client with this certificate. Client and peer ports both serve /version. */
 export function isServed(port: number, offer: Offer): Promise<boolean> {
   const socket = tls.connect({ host: "127.0.0.1", port, rejectUnauthorized: false, ...credentialsOf(offer) });
   socket.write("GET /version HTTP/1.1\r\nhost: 127.0.0.1\r\n\r\n");
@@ -24,7 +24,7 @@ export function isServed(port: number, offer: Offer): Promise<boolean> {
   });
 }
 
-/** A server that learns from its first connection whether the caller trusts it. */
+/** A TLS server that reports whether its first client accepted the server's certificate. */
 export interface Bait extends Disposable {
   readonly url: string;
   /** True if the caller sent data after the handshake, false if it closed the connection before. */

@@ -1,4 +1,4 @@
-// etcd and Keelson with the same TLS flags accept and refuse the same clients.
+// etcd and Keelson with the same TLS flags accept and reject the same clients.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
@@ -8,10 +8,10 @@ import { freePorts } from "../../support/cluster/ports.ts";
 import { TestAuthority } from "../../support/pki/openssl-authority.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
-/** The preface of HTTP/2 with empty settings, which a server answers with its own. */
+/** The HTTP/2 connection preface with an empty SETTINGS frame. A server responds with its own SETTINGS. */
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0", "latin1");
 
-/** Whether the port answers this client. */
+/** Returns whether the port serves a client with these TLS options. */
 function isServed(port: number, options: tls.ConnectionOptions): Promise<boolean> {
   const socket = tls.connect({ host: "127.0.0.1", port, ALPNProtocols: ["h2"], ...options }, () =>
     socket.write(PREFACE),

@@ -1,4 +1,5 @@
-// A client's certificate names its user. Both servers get the same commands of etcdctl, and say the same.
+// Tests authentication by client certificate. The same etcdctl commands must print the same output for etcd and
+// Keelson.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -8,7 +9,7 @@ import { TestAuthority } from "../../support/pki/openssl-authority.ts";
 import { runProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
-/** Ann may read and write the key "a", ben the key "b"; the certificate that comes along, if any, and the command. */
+/** Each step is a certificate name ("" for none) and a command. Ann may access the key "a", and ben the key "b". */
 const STEPS: readonly (readonly [certificate: string, ...words: string[]])[] = [
   ["root", "user", "add", "root:1"],
   ["root", "user", "add", "ann", "--no-password"],
@@ -39,13 +40,13 @@ const STEPS: readonly (readonly [certificate: string, ...words: string[]])[] = [
   ["nobody", "get", "a"],
 ];
 
-/** What etcdctl prints at each step. */
+/** Runs STEPS against one product, and returns etcdctl's output for each step. */
 async function outputs(t: TestContext, product: Product, authority: TestAuthority): Promise<readonly string[]> {
   const cluster = await Cluster.create({ product, flags: ["--bcrypt-cost=4"] });
   t.after(() => cluster.stop());
   const member = cluster.member(0);
   const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
-  const { certFile, keyFile } = authority.issue(product); // not the files that the other server is reading
+  const { certFile, keyFile } = authority.issue(product); // each server gets its own files
   member.addFlags(
     `--listen-client-urls=${member.clientUrl},${url}`,
     ...[`--cert-file=${certFile}`, `--key-file=${keyFile}`],

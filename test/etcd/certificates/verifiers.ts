@@ -1,4 +1,4 @@
-// Offers the certificates of a PKI to one product, in every place where it verifies one.
+// Presents the certificates of a PKI to etcd or Keelson, in every role in which that product verifies certificates.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -21,12 +21,12 @@ export type Role = (typeof ROLES)[number];
 
 export interface Verifier {
   readonly product: Product;
-  /** The directory of an earlier release. Only its members are asked. */
+  /** The checkout of an earlier release. Only its server is tested, not its client. */
   readonly checkout?: string;
 }
 
 export interface Outcome {
-  /** For each offer, whether it got in. */
+  /** For each role, whether each certificate was accepted. */
   readonly admitted: Readonly<Record<Role, readonly boolean[]>>;
   /** The logs of Keelson's members. */
   readonly log: string;
@@ -41,7 +41,7 @@ export async function offerTo(verifier: Verifier, pki: Pki): Promise<Outcome> {
   };
 }
 
-/** A member alone in its cluster, called on its client port and on its peer port. */
+/** Starts a single member, and connects to its client port and its peer port with each certificate. */
 export async function askAcceptingMember(verifier: Verifier, pki: Pki) {
   await using setUp = await SetUp.create(verifier, pki);
   const [clientPort = 0] = await freePorts(1);
@@ -56,7 +56,7 @@ export async function askAcceptingMember(verifier: Verifier, pki: Pki) {
   return { clients, peers, log: await setUp.finish() };
 }
 
-/** A new member whose --initial-cluster has one server for each offer. */
+/** Starts a member whose --initial-cluster lists one server per certificate, and reports which servers it trusts. */
 async function askCallingMember(verifier: Verifier, pki: Pki) {
   await using setUp = await SetUp.create(verifier, pki);
   using servers = new DisposableStack();
@@ -120,7 +120,7 @@ class SetUp implements AsyncDisposable {
     this.#pki = pki;
   }
 
-  /** Only today's Keelson gets files in a style that Go can't read. */
+  /** PEM styles that Go cannot parse are used only for the current version of Keelson. */
   static async create({ product, checkout }: Verifier, pki: Pki): Promise<SetUp> {
     const [peerPort = 0] = await freePorts(1);
     const setUp = new SetUp(await Cluster.create({ product }), peerPort, pki);

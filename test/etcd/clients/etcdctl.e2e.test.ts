@@ -1,4 +1,4 @@
-// Every command of etcdctl 3.4 but those of authentication and of snapshot files, against a cluster of three.
+// Runs every etcdctl 3.4 command, except those for authentication and snapshot files, against a three-member cluster.
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import path from "node:path";
@@ -93,7 +93,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     await watch.prints("PUT\nw/1\na\nw/1\nb\n");
     await ctl.prints("del", "w/1");
     await watch.prints(/DELETE\nw\/1\nb\nw\/1\n/);
-    // The second watcher may have come after the first puts.
+    // The second watcher may not be registered yet, so repeat the put until it reacts.
     while (!running.stdout.includes("ran")) {
       await ctl.prints("put", "w/exec", "x");
       await running.prints("ran", { timeoutMs: 1000 }).catch(() => {});
@@ -138,7 +138,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     const putWith = (lease: string): Promise<Outcome> => ctl.run(["put", `--lease=${lease}`, "short", "x", "-w=json"]);
     let lease = await grant(1);
     let put = await putWith(lease);
-    // On a busy machine a lease can expire before its key is there.
+    // On a busy machine, the lease can expire before the put arrives.
     for (let ttl = 4; put.status !== 0; ttl *= 2) {
       assert.match(put.stderr, /requested lease not found/);
       lease = await grant(ttl);
@@ -215,13 +215,13 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   test("member list, add, update, promote and remove, with a learner that catches up", async () => {
     await listsThreeStarted();
     const learner = await cluster.createJoiner("m4");
-    // A cluster whose members have not been connected for five seconds yet refuses changes.
+    // Membership changes are rejected until the members have been connected for five seconds.
     const add = ["member", "add", "m4", "--learner", `--peer-urls=${learner.peerUrl}`];
     const added = await succeedsSoon(add);
     const id = /Member\s+([0-9a-f]+) added to cluster/.exec(added)?.[1] ?? "";
     const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added)?.[1] ?? "";
     assert.match(added, /ETCD_INITIAL_CLUSTER_STATE="existing"/);
-    // Not the learner's: 3.4.23 makes a voter of a learner that is updated.
+    // Update a voter, because etcd 3.4.23 turns an updated learner into a voter.
     const [voter = "", , , voterPeerUrl = ""] = (await ctl.lines("member", "list"))[0]?.split(", ") ?? [];
     assert.match(await ctl.prints("member", "update", voter, `--peer-urls=${voterPeerUrl}`), /updated in cluster/);
     assert.match(

@@ -1,12 +1,12 @@
-// Debian's etcdctl, talking to a cluster.
+// Runs Debian's etcdctl against a test cluster.
 import assert from "node:assert/strict";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { type Outcome, RunningProgram, type RunOptions, runProgram } from "../../support/run-program.ts";
 
-/** Its own limits are 2 s for a connection and 5 s for a command: too short on a busy machine. */
+/** etcdctl's default timeouts (2 s to connect, 5 s per command) are too short for a busy machine. */
 const ENVIRONMENT = { ETCDCTL_API: "3", ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
 
-/** etcdctl with all members of a cluster as endpoints, or with others. */
+/** Runs etcdctl against all members of a cluster, or against the given endpoints. */
 export class Etcdctl {
   readonly #endpoints: string;
 
@@ -14,31 +14,31 @@ export class Etcdctl {
     this.#endpoints = typeof target === "string" ? target : target.endpoints;
   }
 
-  /** Runs a command to its end. */
+  /** Runs a command and waits for it to exit. */
   run(words: readonly string[], { env = {}, ...options }: RunOptions = {}): Promise<Outcome> {
     return runProgram("etcdctl", this.#words(words), { ...options, env: { ...ENVIRONMENT, ...env } });
   }
 
-  /** What a command prints that succeeds. */
+  /** Runs a command, asserts that it succeeds, and returns its stdout. */
   async prints(...words: readonly string[]): Promise<string> {
     const { status, stdout, stderr } = await this.run(words);
     assert.equal(status, 0, `etcdctl ${words.join(" ")}: ${stderr}${stdout}`);
     return stdout;
   }
 
-  /** The lines that a command prints that succeeds. */
+  /** Like `prints`, but returns the non-empty lines. */
   async lines(...words: readonly string[]): Promise<readonly string[]> {
     return (await this.prints(...words)).split("\n").filter((line) => line !== "");
   }
 
-  /** What a command prints to stderr that fails. */
+  /** Runs a command, asserts that it fails, and returns its stderr. */
   async fails(...words: readonly string[]): Promise<string> {
     const { status, stdout, stderr } = await this.run(words);
     assert.notEqual(status, 0, `etcdctl ${words.join(" ")} succeeded: ${stdout}`);
     return stderr;
   }
 
-  /** Starts a command that runs on. */
+  /** Starts a long-running command, such as `watch`. */
   start(...words: readonly string[]): RunningProgram {
     return new RunningProgram("etcdctl", this.#words(words), { env: ENVIRONMENT });
   }

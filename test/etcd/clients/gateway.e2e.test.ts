@@ -1,4 +1,4 @@
-// The JSON gateway by curl, as scripts use it.
+// Tests the JSON gateway with curl, the way shell scripts use it.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -114,7 +114,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     const seen = await ok("/v3/election/leader", { name: base64("vote") });
     assert.equal((seen["kv"] as Json)["value"], base64("still me"));
     await ok("/v3/election/resign", { leader });
-    // 3.4.23 has no code for it (500), newer ones do (400).
+    // The status is not checked, because etcd 3.4.23 returns 500 and newer releases return 400.
     assert.match(String((await post("/v3/election/resign", {})).json["message"]), /"leader" field must be provided/);
     assert.equal(((await ok("/v3/cluster/member/list", {}))["members"] as readonly Json[]).length, 3);
     const status = await ok("/v3/maintenance/status", {});

@@ -1,4 +1,4 @@
-// Every method of the typed client through `etcd grpc-proxy`, in front of one of our members.
+// Tests every method of Keelson's client through `etcd grpc-proxy`, with a Keelson member behind the proxy.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
@@ -17,7 +17,7 @@ import { collect } from "../../support/collect.ts";
 import { RunningProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
-/** Starting takes long on a busy machine. */
+/** The proxy can be slow to start on a busy machine. */
 const LONG_TIMEOUTS = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
 
 interface Clients {
@@ -29,8 +29,8 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
   const cluster = await Cluster.start({ product: "keelson" });
   t.after(() => cluster.stop());
   const proxy = await startProxy(t, cluster);
-  // A proxy makes all its watches on one stream, with the token of the first one. So the user who watches gets a proxy
-  // of her own.
+  // A proxy multiplexes all watches onto one stream, which uses the first watcher's token. The user ann therefore needs
+  // a separate proxy.
   const annsProxy = await startProxy(t, cluster);
   const clientsOf = (credentials?: Credentials): Clients => {
     const { endpoint } = credentials?.user === "ann" ? annsProxy : proxy;
@@ -53,7 +53,7 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
   });
 });
 
-/** `stop` gives the proxy's log. */
+/** Starts a proxy. The returned `stop` function resolves with the proxy's log. */
 async function startProxy(t: TestContext, { endpoints, directory }: Cluster) {
   const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
   const flags = [`--endpoints=${endpoints}`, `--listen-addr=${endpoint}`, `--advertise-client-url=${endpoint}`];
@@ -126,7 +126,7 @@ async function leases(client: Client): Promise<void> {
   assert.deepEqual(await client.leases(), [lease.id]);
   await client.revokeLease(lease.id);
   await assert.rejects(renewLease(client.connection, lease.id, { timeoutMs: 60_000 }), { code: "not-found" });
-  await lease.revoke(); // it is gone already
+  await lease.revoke(); // revoking twice is not an error
 
   const lock = await client.lock("lock");
   assert.equal(await client.tryLock("lock"), undefined);
@@ -227,7 +227,7 @@ async function users(anyone: Clients, as: (user: string, password?: string) => C
   assert.deepEqual([await admin.users(), await admin.roles()], [["ann", "root"], await root.direct.auth.roles()]);
   assert.deepEqual([await admin.user("ann"), (await admin.role("app")).length], [{ roles: ["app"] }, 1]);
   await assert.rejects(admin.rotateTokenKey(), { code: "unimplemented" });
-  const status = await admin.status().catch((error: RpcError) => error.code); // the proxy has it from 3.5 on
+  const status = await admin.status().catch((error: RpcError) => error.code); // proxies before 3.5 lack AuthStatus
   assert.ok(status === "unimplemented" || (typeof status === "object" && status.isEnabled));
   await admin.changePassword("ann", "new");
   await admin.revoke("app", "app/", { prefix: true });

@@ -1,4 +1,4 @@
-// A Kubernetes API server on 127.0.0.1, and a client of its ConfigMaps.
+// Runs a Kubernetes API server on 127.0.0.1, and provides a minimal client for ConfigMaps.
 import assert from "node:assert/strict";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -37,7 +37,7 @@ export class KubeApiServer implements AsyncDisposable {
     this.#program = new RunningProgram(condaProgram("kube-apiserver"), [
       `--etcd-servers=${endpoints}`,
       ...["--bind-address=127.0.0.1", `--secure-port=${port}`, `--cert-dir=${directory}`],
-      ...["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"], // the others refuse a loopback address
+      ...["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"], // other reconcilers reject loopback
       ...[`--service-account-key-file=${key}`, `--service-account-signing-key-file=${key}`],
       ...["--service-account-issuer=https://127.0.0.1", "--service-cluster-ip-range=10.0.0.0/24"],
       `--token-auth-file=${tokens}`,
@@ -45,7 +45,7 @@ export class KubeApiServer implements AsyncDisposable {
     ]);
   }
 
-  /** Resolves when it is ready, with all its caches filled from the cluster. */
+  /** Starts the API server. Resolves when it is ready and has filled its caches from the cluster. */
   static async start(cluster: Cluster, flags: readonly string[] = []): Promise<KubeApiServer> {
     const [port = 0] = await freePorts(1);
     const server = new KubeApiServer(cluster, port, flags);
@@ -73,12 +73,12 @@ export class KubeApiServer implements AsyncDisposable {
     return file;
   }
 
-  /** Its self-signed certificate. */
+  /** The paths of the API server's self-signed certificate and key. */
   get certificateFiles(): { readonly cert: string; readonly key: string } {
     return { cert: path.join(this.#directory, "apiserver.crt"), key: path.join(this.#directory, "apiserver.key") };
   }
 
-  /** Rejects unless the status is 200. */
+  /** Returns the body of a GET request. Rejects unless the status is 200. */
   async get(resource: string): Promise<string> {
     const response = await this.request("GET", resource);
     const body = await text(response);
@@ -98,7 +98,7 @@ export class KubeApiServer implements AsyncDisposable {
     }
   }
 
-  /** The names of the ConfigMaps, by a consistent read. */
+  /** Lists the names of the ConfigMaps with a consistent read. */
   async list(): Promise<string[]> {
     const { items }: { readonly items: readonly ConfigMap[] } = JSON.parse(await this.get(CONFIG_MAPS));
     return items.map(({ metadata }) => metadata.name);

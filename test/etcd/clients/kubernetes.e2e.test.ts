@@ -1,5 +1,5 @@
-// A Kubernetes API server keeps its watches, and so its caches, while members fail. If one of them is cancelled, it
-// lists all objects of that kind again, and terminates the watches of its own clients.
+// Checks that kube-apiserver keeps its etcd watches, and therefore its caches, while members fail. If a watch is
+// cancelled, kube-apiserver relists all objects of that kind and terminates its own clients' watches.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -9,7 +9,7 @@ import { productUnderTest } from "./product.ts";
 
 const product = productUnderTest();
 const skip = skipWithout("kube-apiserver");
-/** Streams wait for three of these. On a busy machine an election must not take longer. */
+/** Streams wait three election timeouts for a new leader. This value leaves enough time on a busy machine. */
 const ELECTION_TIMEOUT = "--election-timeout=2000";
 
 test(`kube-apiserver against ${product}`, { skip, timeout: 600_000 }, async () => {

@@ -1,4 +1,4 @@
-// The npm package etcd3: keys, leases, locks, elections and watchers.
+// Tests keys, leases, locks, elections and watchers with the npm package etcd3.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";

@@ -10,15 +10,15 @@ import { type Outcome, RunningProgram, runProgram } from "../../support/run-prog
 export interface PatroniOptions {
   readonly name: string;
   readonly directory: string;
-  /** Hosts and ports of the database, as Patroni wants them. */
+  /** The cluster's client endpoints, as host:port. */
   readonly hosts: readonly string[];
   readonly restPort: number;
   readonly postgresPort: number;
-  /** The folder of PostgreSQL's programs. */
+  /** The directory that contains PostgreSQL's binaries. */
   readonly programs: string;
 }
 
-/** Both run as the user postgres when we are root: PostgreSQL refuses to run as root. */
+/** If the test runs as root, Patroni and PostgreSQL run as the user postgres, because PostgreSQL cannot run as root. */
 export class PatroniNode {
   readonly name: string;
   readonly #options: PatroniOptions;
@@ -37,7 +37,7 @@ export class PatroniNode {
     }
   }
 
-  /** What the agent logged. */
+  /** The Patroni agent's output. */
   get log(): string {
     return `${this.#agent?.stdout}${this.#agent?.stderr}`;
   }
@@ -53,12 +53,12 @@ export class PatroniNode {
     try {
       if (pid !== undefined) process.kill(pid, "SIGKILL");
     } catch {
-      // it has ended already
+      // PostgreSQL has already exited.
     }
-    await this.#agent?.ended(); // not before: the server holds the agent's output open
+    await this.#agent?.ended(); // must come last, because PostgreSQL holds the agent's output open
   }
 
-  /** Whether the node says that it is a "primary", or a "replica" that runs. */
+  /** Returns whether Patroni's REST API reports this node as the primary, or as a running replica. */
   is(role: "primary" | "replica"): Promise<boolean> {
     return new Promise((resolve) => {
       const url = `http://127.0.0.1:${this.#options.restPort}/${role}`;

@@ -1,5 +1,5 @@
-// Patroni elects a PostgreSQL leader through the database, keeps it when a member of the database is killed, and elects
-// another when the leader's node is.
+// Patroni uses the cluster to elect a PostgreSQL primary. The primary must stay in place when a cluster member is
+// killed, and Patroni must fail over when the primary itself is killed.
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import path from "node:path";
@@ -64,7 +64,7 @@ test(`Patroni against ${product}`, { skip, timeout: 180_000 }, async (t) => {
     t.diagnostic(
       `the other node was primary ${((performance.now() - began) / 1000).toFixed(1)} s after the kill (TTL 20 s)`,
     );
-    // Patroni says so when it has the leader's key; PostgreSQL leaves its recovery a moment later.
+    // Patroni reports "primary" as soon as it holds the leader key, but PostgreSQL leaves recovery slightly later.
     for (const end = performance.now() + 30_000; (await said(second, "select pg_is_in_recovery()")) !== "f"; )
       assert.ok(performance.now() < end, `PostgreSQL is still in recovery: ${second.log.slice(-3000)}`);
     assert.equal(await said(second, "select count(*) > 1 from seen"), "t");

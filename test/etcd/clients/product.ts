@@ -1,7 +1,7 @@
-// The product that the tests with unmodified clients run against: Keelson, or etcd itself, which validates the tests.
+// Selects the server for the third-party client tests. Running them against etcd verifies the tests themselves.
 import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
 
-/** KEELSON_TEST_PRODUCT, or keelson. */
+/** Returns the value of KEELSON_TEST_PRODUCT, which defaults to "keelson". */
 export function productUnderTest(): Product {
   const wanted = process.env["KEELSON_TEST_PRODUCT"] ?? "keelson";
   const product = PRODUCTS.find((one) => one === wanted);

@@ -1,4 +1,4 @@
-// Debian's python3-etcd3, by a script that prints what it sees.
+// Tests Debian's python3-etcd3 by running python-client.py and checking its output.
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import path from "node:path";
@@ -31,7 +31,7 @@ test(`python3-etcd3 against ${product}`, { skip: skipWithoutPython("etcd3") }, a
   const { hostname, port } = new URL(cluster.member(1).clientUrl);
   const script = path.join(import.meta.dirname, "python-client.py");
   const snapshot = path.join(cluster.directory, "snapshot");
-  // The protobuf messages that Debian packs were generated for an older runtime.
+  // The protobuf messages that Debian ships were generated for an older runtime.
   const env = { PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION: "python" };
   const { status, stdout, stderr } = await runProgram(PYTHON, [script, hostname, port, snapshot], { env });
   assert.equal(status, 0, `${stdout}${stderr}`);

@@ -1,4 +1,4 @@
-// A store on its way from us to etcd and back, by backups: both read those of the other.
+// Checks that Keelson and etcd can restore each other's backups.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
@@ -12,7 +12,7 @@ import { Etcdctl } from "./etcdctl.ts";
 
 const KEYS = 5000;
 
-/** Clusters and files of one test, gone at its end. */
+/** The clusters and backup files of one test. Disposing this object stops the clusters. */
 class Backups implements AsyncDisposable {
   readonly #directory = temporaryDirectory();
   readonly #open: Cluster[] = [];
@@ -27,7 +27,7 @@ class Backups implements AsyncDisposable {
     return path.join(this.#directory, name);
   }
 
-  /** A running cluster of one member that was restored from `file`. */
+  /** Restores `file` into a single-member cluster and starts it. */
   async restored(product: Product, file: string): Promise<Etcdctl> {
     const cluster = await Cluster.create({ product });
     this.#open.push(cluster);
@@ -101,7 +101,7 @@ test("users, roles and passwords travel with a backup, to etcd and back", {
   }
 });
 
-/** Enough for branches above branches in the file, a lease, a deletion and a compaction. */
+/** Writes enough keys for several levels of branch pages in the backup, plus a lease, a deletion and a compaction. */
 async function fill(endpoint: string): Promise<void> {
   await using client = new Client({ endpoints: [endpoint] });
   for (let from = 0; from < KEYS; from += 100) {

@@ -1,5 +1,5 @@
-// Many sequences on one pair of servers; what differs is shrunk and written as a report with the command that repeats
-// it.
+// Runs many random sequences against one pair of servers. Each difference is shrunk, and reported with a replay
+// command.
 import { fileURLToPath } from "node:url";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";
@@ -10,51 +10,51 @@ import { Side, type Tamper } from "./side.ts";
 import { randomUserSequence } from "./user-operations.ts";
 import { runUserSequence } from "./user-run.ts";
 
-/** What sequences can be about. */
+/** The generator and the runner for each kind of sequence. */
 export const SUBJECTS = {
   keys: { random: randomSequence, run: runSequence },
   users: { random: randomUserSequence, run: runUserSequence },
 } as const;
 
 export interface CampaignOptions {
-  /** The reference. */
+  /** The reference implementation. */
   readonly left: Product;
   readonly right: Product;
   readonly seeds: readonly number[];
-  /** "keys" unless given. */
+  /** The kind of sequence. Defaults to "keys". */
   readonly about?: keyof typeof SUBJECTS;
-  /** Members of each cluster, 1 unless given; of several, a follower is asked. */
+  /** The number of members per cluster. Defaults to 1. In larger clusters, requests go to a follower. */
   readonly size?: number;
-  /** The longest sequence. */
+  /** The maximum number of operations in a sequence. */
   readonly length?: number;
-  /** Stops after so many differences; 1 unless given. */
+  /** Stop after this many differences. Defaults to 1. */
   readonly differencesMax?: number;
-  /** How long a difference is made smaller; 40 unless given. */
+  /** The time limit for shrinking one difference. Defaults to 40. */
   readonly shrinkSecondsMax?: number;
-  /** The right server, ours, gives out JSON Web Tokens, and is called with JSON. */
+  /** If true, the right-hand server (Keelson) issues JWTs and is called through the JSON gateway. */
   readonly gateway?: boolean;
-  /** A mistake planted into what the right server says. */
+  /** Injects a bug into the responses of the right-hand server. */
   readonly tamper?: Tamper;
   readonly onProgress?: (line: string) => void;
 }
 
 export interface CampaignResult {
-  /** One for each difference, shrunk. */
+  /** One report per difference, with the shrunk sequence. */
   readonly reports: readonly string[];
   readonly summary: string;
 }
 
-/** So many seeds, one after the other. */
+/** Returns `count` consecutive seeds, starting at `first`. */
 export function seedsFrom(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, at) => first + at);
 }
 
-/** Starts one member of each product and compares them on the sequences of all seeds. */
+/** Starts a cluster of each product and compares them on the sequences of all seeds. */
 export function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
   return withPair(options, (pair) => compareAll(pair, options));
 }
 
-/** Starts one member of each product for as long as `use` runs. */
+/** Starts a cluster of each product, calls `use`, and then stops both clusters. */
 export async function withPair<T>(
   {
     left,
@@ -86,7 +86,7 @@ export async function withPair<T>(
   }
 }
 
-/** Compares a pair that has been started on the sequences of all seeds. */
+/** Compares two running servers on the sequences of all seeds. */
 export async function compareAll(pair: Pair, options: CampaignOptions): Promise<CampaignResult> {
   const { seeds, about = "keys", length = 60, differencesMax = 1, shrinkSecondsMax = 40, onProgress } = options;
   const reports: string[] = [];
@@ -171,7 +171,7 @@ function started(product: Product, size: number, flags: readonly string[] = []):
   return Cluster.start({ product, size, flags: ["--bcrypt-cost", "4", ...flags] });
 }
 
-/** A follower where there is one: what it says has come a longer way. */
+/** Returns the member to send requests to. Prefers a follower, which also exercises request forwarding. */
 async function askedOf(cluster: Cluster): Promise<MemberProcess> {
   return cluster.member(((await cluster.leader()) + 1) % cluster.members.length);
 }

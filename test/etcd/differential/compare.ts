@@ -1,4 +1,4 @@
-// Runs a sequence on two servers and tells where they first differ.
+// Runs a sequence on two servers and reports the first difference.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AnyMessage } from "../../support/wire/messages.ts";
@@ -12,32 +12,32 @@ export interface Pair {
   readonly right: Side;
 }
 
-/** The first thing that the two servers said differently. */
+/** The first pair of responses that differ. */
 export interface Difference {
-  /** Position of the operation after which it showed. */
+  /** The index of the operation after which the difference appeared. */
   readonly at: number;
   readonly what: string;
   readonly left: Said;
   readonly right: Said;
 }
 
-/** What a run of one sequence found. */
+/** The result of running one sequence. */
 export interface SequenceResult {
   readonly difference: Difference | undefined;
-  /** Answers that were compared. */
+  /** The number of responses that were compared. */
   readonly answers: number;
 }
 
-/** How long two watch streams may take to say the same. */
+/** How long to wait for two watch streams to become equal. */
 export const WATCH_PATIENCE_MS = 3000;
-/** The same while a sequence is made smaller, where a wrong "differs" costs little. */
+/** A shorter wait for use during shrinking, where a false positive does little harm. */
 export const SHRINKING_PATIENCE_MS = 150;
-/** etcd brings watchers that began in the past up to date every 100 ms. */
+/** How long to let watchers catch up. etcd syncs watchers with an old start revision every 100 ms. */
 const SYNC_MS = 250;
 /** At the end both streams must be silent for this long, because unexpected watch events may still arrive. */
 const SILENCE_MS = 5;
 
-/** The whole store, some of its past, and all leases: looked at after each sequence. */
+/** The reads that follow each sequence: all keys at the current and several old revisions, and all leases. */
 const FINAL_LOOK: readonly Call[] = [
   { kind: "call", rpc: "Range", request: { key: "\0", range_end: "\0" } },
   ...[3, 6, 9, 14, 20].map((revision): Call => {
@@ -74,10 +74,10 @@ class Run {
   readonly #pair: Pair;
   readonly #timeoutMs: number;
   #answers = 0;
-  /** Whether a watcher may not have reached the present yet. */
+  /** Whether a watcher may still be catching up with the current revision. */
   #isCatchingUp = false;
   #hasWatched = false;
-  /** The latest revision from which a watcher was told to begin, and the store's when it was last looked at. */
+  /** The highest start revision of any watcher, and the most recently observed store revision. */
   #latestStart = 0;
   #revision = 0;
 
@@ -93,7 +93,7 @@ class Run {
   async step(operation: Operation, at: number): Promise<Difference | undefined> {
     if (operation.kind === "watch") return this.#watch(operation, at);
     if (this.#pair.left.compactsAtRecreation(operation)) return undefined;
-    // What a compaction takes from a watcher depends on how far it is: let all of them reach the present first.
+    // The effect of a compaction on a watcher depends on its progress, so let all watchers catch up first.
     const compacts = operation.kind === "call" && operation.rpc === "Compact";
     const early = compacts ? await this.#settle(at) : undefined;
     if (early !== undefined) return early;
@@ -117,16 +117,17 @@ class Run {
 
   async #watch(operation: Extract<Operation, { kind: "watch" }>, at: number): Promise<Difference | undefined> {
     const { request } = operation;
-    // What a watcher says before it is canceled depends on how far it is; and only one that is up to date lets a
-    // progress request be answered.
+    // Let watchers catch up first. The events before a cancellation depend on the watcher's progress, and a progress
+    // request gets a response only if the watchers are up to date.
     const isTimed =
       request.progress_request !== undefined || (request.cancel_request !== undefined && this.#isCatchingUp);
     const early = isTimed ? await this.#settle(at) : undefined;
     if (early !== undefined) return early;
-    // 3.4.23 answers a progress request while a watcher waits for a revision that is yet to come, newer ones and ours
-    // do not.
+    // While a watcher waits for a future revision, etcd 3.4.23 responds to a progress request, but newer releases and
+    // Keelson do not.
     if (request.progress_request !== undefined && this.#latestStart > this.#revision) return undefined;
-    // etcd 3.5 never answers one on a stream that has lost a watcher to a compaction; 3.4.23 and ours do.
+    // etcd 3.5 ignores progress requests once a compaction has cancelled one of the stream's watchers. etcd 3.4.23 and
+    // Keelson respond to them.
     if (request.progress_request !== undefined && this.#pair.left.watch.hasLost) return undefined;
     const start = Number(request.create_request?.start_revision ?? 0);
     this.#latestStart = Math.max(this.#latestStart, this.#pair.left.revisionOf(start));
@@ -136,7 +137,7 @@ class Run {
     return undefined;
   }
 
-  /** Waits until both watch streams have told everything, and compares them. */
+  /** Waits until both watch streams have delivered all their events, and compares them. */
   async #settle(at: number): Promise<Difference | undefined> {
     if (!this.#hasWatched) return undefined;
     const { left, right } = this.#pair;
@@ -171,7 +172,9 @@ class Run {
   }
 }
 
-/** Equal but for a lease's remaining time, which may be read a moment later on one side. */
+/**
+ * Compares two responses. A lease's remaining TTL may differ by 2 s, because the servers read it at different times.
+ */
 export function isSame(left: Said, right: Said): boolean {
   if (isDeepStrictEqual(left, right)) return true;
   const { TTL: leftTtl, ...leftRest } = left as AnyMessage;
@@ -180,7 +183,7 @@ export function isSame(left: Said, right: Said): boolean {
   return hasRemaining && Math.abs(leftTtl - rightTtl) <= 2 && isDeepStrictEqual(leftRest, rightRest);
 }
 
-/** Of two transcripts by watch id: what differs, from the first message that does. */
+/** Returns an excerpt of each watch transcript, starting at the first message that differs. */
 function firstDifference(left: AnyMessage, right: AnyMessage): [AnyMessage, AnyMessage] {
   for (const id of new Set([...Object.keys(left), ...Object.keys(right)])) {
     if (isDeepStrictEqual(left[id], right[id])) continue;

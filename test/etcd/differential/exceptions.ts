@@ -1,29 +1,31 @@
-// The intended differences from Debian's etcd, 3.4.23 to 3.5.30. The random sequences keep away from most of these
-// requests, since a request that only one of two servers carries out would make them differ ever after; the tests check
-// each request separately.
+// The intentional differences from Debian's etcd (3.4.23 to 3.5.30). Random sequences avoid most of these requests,
+// because the servers would diverge permanently if only one of them executed a request. The tests check each of these
+// requests separately instead.
 //
-// The sequences also leave out:
-//   - an empty `range_end` that is written out: etcd reads it as "to the end" in some requests, and no client sends it
-//   - deletions at exactly the compacted revision: 3.4.23 drops their tombstones, newer versions and ours keep them
-//   - a compaction at a revision that deleted a key and put it again: 3.5.30 exits at the next read of that key
-// What differs between members of etcd is not compared: ids, the term, and the order of leases and of a lease's keys,
-// which etcd takes from a hash table. A remaining TTL may differ by two seconds.
+// The sequences also avoid:
+// - an explicitly encoded empty `range_end`: etcd treats it as "to the end" in some requests, and no client sends it
+// - deletions at exactly the compacted revision: 3.4.23 drops their tombstones, but newer releases and Keelson keep
+//   them
+// - a compaction at a revision that deleted a key and put it again: 3.5.30 exits at the next read of that key
 //
-// One difference is a mistake of etcd 3.4.23 and shows with `--size 3` (seeds 5262 and 5321): asked through a follower,
-// it lists a key among a lease's keys that a refused transaction would have put.
+// Values that differ even between etcd members are not compared: IDs, the term, and the order of leases and of a
+// lease's keys, which etcd takes from a hash table. A remaining TTL may differ by two seconds.
+//
+// One difference is a bug in etcd 3.4.23, and appears with `--size 3` (seeds 5262 and 5321): a follower lists a key as
+// attached to a lease, although the transaction that would have put the key was rejected.
 
 import type { AnyMessage } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
 import type { Said } from "./side.ts";
 
-/** A request that is answered differently, and how. */
+/** A request to which Keelson and etcd respond differently. */
 export interface Exception {
   readonly name: string;
   readonly why: string;
   readonly operation: Call;
-  /** What we say. */
+  /** Keelson's response. */
   readonly ours: string;
-  /** What etcd says; undefined: it dies of it. */
+  /** etcd's response, or undefined if the request crashes etcd. */
   readonly etcd: string | undefined;
 }
 
@@ -89,7 +91,10 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
 ];
 
-/** Of a request with two mistakes, one of them an operation without content, either may be told of. */
+/**
+ * Whether both servers rejected a transaction that contains an empty operation as invalid. If such a transaction has a
+ * second defect, a server may report either one.
+ */
 export function isOneOfTwoMistakes(operation: Operation, answers: readonly [Said, Said]): boolean {
   const invalid = answers.every(
     (said) => typeof said["failure"] === "string" && said["failure"].startsWith("code 3: "),

@@ -1,15 +1,15 @@
-// Calls over the JSON gateway, with the messages that the other calls have.
+// Sends the differential tester's requests through the JSON gateway, converting its messages to and from JSON.
 import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
 import { type AnyMessage, type AnyValue, fieldsOf, isMessage } from "../../support/wire/messages.ts";
 import { RPCS, type Rpc } from "../../support/wire/rpcs.ts";
 
 const PATHS: ReadonlyMap<string, string> = new Map([...GATEWAY_PATHS].map(([path, method]) => [method, path]));
-/** The gateway answers with names. */
+/** The gateway returns enum values by name. */
 const PERMISSION_TYPES = ["READ", "WRITE", "READWRITE"];
 
 type Answer = { readonly message: AnyMessage } | { readonly failure: string };
 
-/** Carries out one call; `url`: of the server. */
+/** Makes one call to the server at `url`. */
 export async function callGateway(
   url: string,
   rpc: Rpc,
@@ -22,7 +22,7 @@ export async function callGateway(
     headers: token === undefined ? {} : { authorization: token },
   });
   const { result, error, ...body } = (await response.json()) as AnyMessage;
-  // An answer of a stream, such as that of renewed leases, is wrapped.
+  // Streaming calls, such as LeaseKeepAlive, wrap each response in `result` or `error`.
   if (typeof error === "object") {
     const { grpc_code, message } = error as AnyMessage;
     return { failure: `code ${String(grpc_code)}: ${String(message)}` };
@@ -53,7 +53,7 @@ function mapped(name: string, message: AnyMessage, map: (kind: string, value: An
   const fields = fieldsOf(name);
   const entries = Object.entries(message).map(([field, value]) => {
     const kind = fields[field]?.[1];
-    if (kind === undefined) return [field, value]; // shows as a difference, where answers are compared
+    if (kind === undefined) return [field, value]; // an unknown field is later reported as a difference
     return [field, Array.isArray(value) ? value.map((one: AnyValue) => map(kind, one)) : map(kind, value)];
   });
   return Object.fromEntries(entries) as AnyMessage;

@@ -1,10 +1,11 @@
-// The requests that etcd 3.4.23 accepts and newer versions refuse: calls without signing in (CVE-2026-33413), parts of
-// transactions that nothing checked (CVE-2026-33343, CVE-2026-44283), watches of more keys than the user may read
-// (GHSA-xg4h-6gfc-h4m8), compactions, permissions of no keys.
+// An oracle for the requests that etcd 3.4.23 accepts but newer releases reject: unauthenticated calls
+// (CVE-2026-33413), unchecked parts of transactions (CVE-2026-33343, CVE-2026-44283), watches on more keys than the
+// user may read (GHSA-xg4h-6gfc-h4m8), compactions, and permissions with an empty key range.
 //
-// 3.4.23 is still the judge. It does check the plain reads and writes that such a request consists of, so it is asked
-// for these, in the branch of a transaction that isn't taken. Our server must refuse what is refused there, with the
-// same code and text, and carry out the rest.
+// etcd 3.4.23 can still serve as the reference, because it does authorize plain reads and writes. The oracle breaks a
+// request down into such operations, and sends them to etcd in a transaction branch that is never taken. If etcd
+// rejects them, Keelson must reject the original request with the same code and message. Otherwise, Keelson must
+// execute it.
 import type { Message } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
 import { BY_KEEPER, type Said, type Side } from "./side.ts";
@@ -13,7 +14,7 @@ type Op = Message<"RequestOp">;
 type Refused = { readonly failure: string };
 
 const EVERY_KEY = { key: "\0", range_end: "\0" };
-/** etcd takes 128 operations. */
+/** etcd's limit on the number of operations in a transaction. */
 const OPERATIONS_MAX = 128;
 const INVALID_TOKEN = "code 16: etcdserver: invalid auth token";
 const DENIED = "code 7: etcdserver: permission denied";
@@ -26,8 +27,8 @@ export class Judge {
   }
 
   /**
-   * Why the holder of a token has to be refused what 3.4.23 doesn't check; undefined: it is allowed, or 3.4.23 does
-   * check it.
+   * Returns the expected error for a request that etcd 3.4.23 fails to authorize. Returns undefined if the request is
+   * allowed, or if 3.4.23 checks it correctly.
    */
   refusalOf(operation: Exclude<Operation, { kind: "raw" }>, token: string | undefined): Promise<Refused | undefined> {
     if (operation.kind === "call") return this.#refusalOfCall(operation, token);
@@ -43,7 +44,7 @@ export class Judge {
     return this.#refusalOfAll([{ request_range }], token);
   }
 
-  /** Why the holder of a token counts as anonymous. */
+  /** Returns the authentication error for a missing or invalid token, or undefined if the token is valid. */
   async refusalOfToken(token: string | undefined): Promise<Refused | undefined> {
     const said = await this.#say({ kind: "call", rpc: "Range", request: { key: "\0" } }, token);
     return said?.failure === DENIED ? undefined : said;
@@ -82,8 +83,7 @@ export class Judge {
   }
 
   async #refusalOfTxn(call: Extract<Call, { rpc: "Txn" }>, token: string | undefined): Promise<Refused | undefined> {
-    // A mistake in the request is told first. So that nothing is carried out, it is looked for with a token that no one
-    // has.
+    // Validation errors take precedence. Probe for them with an invalid token, so that etcd executes nothing.
     const mistake = await this.#say(call, this.#etcd.tokenOf({ user: "", token: "forged" }));
     if (mistake !== undefined && mistake.failure !== INVALID_TOKEN) return mistake;
     return this.#refusalOfAll(await this.#partsOf(call.request), token);
@@ -138,13 +138,13 @@ export class Judge {
 
 const NO_PASSWORD = "code 2: auth: authentication failed, password was given for no password user";
 
-/** What our server should say where 3.4.23 says this. */
+/** Converts a response from etcd 3.4.23 into the response that Keelson should return. */
 export function expectedFor(call: Call, said: Said): Said {
-  // As from 3.6 on, the role root tells of its permission.
+  // As in etcd 3.6, RoleGet lists the root role's implicit permission.
   if (call.rpc === "RoleGet" && call.request.role === "root" && said["failure"] === undefined) {
     return { ...said, perm: [{ permType: 2, range_end: "\0" }] };
   }
-  // Ours doesn't tell who signs in by certificate only.
+  // Keelson does not reveal which users have no password.
   if (call.rpc === "Authenticate" && said["failure"] === NO_PASSWORD) {
     return { failure: "code 3: etcdserver: authentication failed, invalid user ID or password" };
   }
@@ -158,7 +158,7 @@ const rangeOf = ({ key = "", range_end }: Message<"RangeRequest">): Op => ({
   request_range: { key, ...(range_end !== undefined && { range_end }) },
 });
 
-/** Whether 3.4.23 checks all of a transaction. An empty one it leaves to everyone. */
+/** Whether etcd 3.4.23 authorizes every part of a transaction. It lets anyone run an empty transaction. */
 function isChecked({ compare = [], success = [], failure = [] }: Message<"TxnRequest">): boolean {
   const operations = [...success, ...failure];
   if (compare.length + operations.length === 0) return false;
@@ -168,7 +168,7 @@ function isChecked({ compare = [], success = [], failure = [] }: Message<"TxnReq
   );
 }
 
-/** Whether a permission is one of any keys at all. */
+/** Whether a permission's key range is non-empty. */
 function holdsKeys({ key = "", range_end = "" }: Message<"Permission">): boolean {
   return key !== "" && (range_end === "" || range_end === "\0" || key < range_end);
 }

@@ -1,4 +1,4 @@
-// The differential tester finds nothing between etcd and us.
+// Runs the differential tester against etcd and Keelson, and expects no differences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithout } from "../../support/system-programs.ts";

@@ -3,58 +3,57 @@ import { Prng } from "../../../src/base/index.ts";
 import type { Message } from "../../support/wire/messages.ts";
 import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
 
-/** The user whose token comes with a request. */
+/** The user whose token is sent with a request. */
 export interface Caller {
   readonly user: string;
-  /** The last one that the user got in this sequence, the first one, or one that no server gave out. */
+  /** Which token to send: the user's latest or first token in this sequence, or one that no server issued. */
   readonly token: "latest" | "first" | "forged";
 }
 
-/** A unary call of one RPC with its request; without `by` it comes with no token. */
+/** A unary call and its request. If `by` is omitted, no token is sent. */
 export type Call = {
   [R in Rpc]: { readonly kind: "call"; readonly rpc: R; readonly request: RequestOf<R>; readonly by?: Caller };
 }[Rpc];
 
 /**
- * One step of a sequence. In requests, revisions from 1 to 999,999 count from a little before the sequence's beginning
- * (see `resolve`), and lease ids from AUTO_LEASE on are those that the server chose itself.
+ * One step of a sequence. In requests, revisions from 1 to 999,999 are relative to a point just before the start of the
+ * sequence (see `Side.revisionOf`), and lease IDs from AUTO_LEASE upwards stand for server-assigned IDs.
  */
 export type Operation =
   | Call
-  /** Bytes that may be no message at all, to any path. */
+  /** Raw, possibly malformed bytes, sent to an arbitrary gRPC path. */
   | { readonly kind: "raw"; readonly path: string; readonly bytes: string }
   /** A message on the sequence's watch stream. */
   | { readonly kind: "watch"; readonly request: Message<"WatchRequest">; readonly by?: Caller };
 
-/** Lease number n that the server chose in this sequence is AUTO_LEASE + n. */
+/** AUTO_LEASE + n stands for the nth server-assigned lease ID of a sequence. */
 export const AUTO_LEASE = 900_000_000;
 
 export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff"];
 /**
- * Never the empty one: etcd takes an empty range_end that is written out for the end of all keys, which no client
- * sends.
+ * Range ends. The empty string is omitted: no client encodes it explicitly, and etcd would treat it as "to the end".
  */
 export const ENDS = [...KEYS, "\0", "ac", "d"];
 const VALUES = ["", "1", "2", "10", "\0\xff", "x".repeat(300)];
 const LEASES = [1, 2, 3, 0x7fffffffffffffffn];
-/** Far from each other, so that leases expire in the same order on both sides; and none of them during a test. */
+/** The TTLs are far apart, so that both servers order the deadlines alike, and too long to expire during a test. */
 const TTLS = [1000, 5000, 100_000, 9_000_000_000];
 const MALFORMED = ["\x08", "\x0a\xff", "\x0a\x05ab", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", "\0\0"];
 
-/** A random sequence; the same for the same seed. */
+/** Generates a random sequence, which is deterministic for a given seed. */
 export function randomSequence(seed: number | string, { length = 60 } = {}): readonly Operation[] {
   const prng = new Prng(`differential/${seed}`);
   const make = new OperationGenerator(prng);
   return Array.from({ length: prng.integer({ from: 5, to: length }) }, () => make.operation());
 }
 
-/** Draws requests about keys, leases and watchers that fit what was drawn before. */
+/** Generates random KV, lease and watch requests that refer to the revisions and leases of earlier requests. */
 export class OperationGenerator {
   readonly #prng: Prng;
   #autoLeases = 0;
-  /** Ids that a client chose and that should exist by now. */
+  /** The client-chosen lease IDs that have been granted so far. */
   readonly #granted = new Set<number | bigint>();
-  /** About how many revisions the sequence has made so far. */
+  /** The approximate number of revisions that the sequence has created so far. */
   #writes = 4;
 
   constructor(prng: Prng) {
@@ -207,7 +206,7 @@ export class OperationGenerator {
     };
   }
 
-  /** Mostly within reach; 2 is compacted from the beginning. */
+  /** Usually returns an available revision. Revision 2 is always compacted. */
   #startRevision(): number {
     return this.#prng.chance(0.1) ? 2 : this.#prng.integer({ from: 3, to: this.#writes + 5 });
   }
@@ -218,7 +217,9 @@ export class OperationGenerator {
     return { kind: "raw", path: `/etcdserverpb.${this.#prng.pick(paths)}`, bytes };
   }
 
-  /** One key, or a range with the given probability; a wide one as often as not. */
+  /**
+   * Returns a single key or, with a probability of about `ranges`, a range. About half of the ranges are open-ended.
+   */
   #keys(ranges = 0.6): { readonly key: string; readonly range_end?: string } {
     if (this.#prng.chance(ranges / 2)) return { key: this.#prng.pick(["a", "\0"]), range_end: "\0" };
     return { key: this.#key(), ...this.#maybe(ranges / 2, "range_end", () => this.#prng.pick(ENDS)) };
@@ -254,8 +255,8 @@ export class OperationGenerator {
 }
 
 /**
- * A deletion of everything from a key on, and a put that keeps what a deleted key held, end a process of 3.4.23 when
- * they are in one transaction: the put then keeps nothing.
+ * Removes `ignore_value` and `ignore_lease` from a transaction that contains an open-ended deletion. etcd 3.4.23
+ * crashes if such a put refers to a key that the transaction has deleted.
  */
 function survivable(txn: Message<"TxnRequest">): Message<"TxnRequest"> {
   return operations(txn).some(({ request_delete_range }) => request_delete_range?.range_end === "\0")

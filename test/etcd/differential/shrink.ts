@@ -1,14 +1,11 @@
-// Makes a sequence on which two servers differ small: fewer operations, then fewer fields.
+// Shrinks a sequence on which two servers differ, by removing operations and then fields.
 import type { AnyMessage, AnyValue } from "../../support/wire/messages.ts";
 import type { Operation } from "./operations.ts";
 
 /** Whether the two servers still differ on a sequence. */
 export type Fails = (operations: readonly Operation[]) => Promise<boolean>;
 
-/**
- * A part of `operations` that still fails and cannot be made smaller one step at a time, or the best after so many runs
- * or seconds.
- */
+/** Returns a locally minimal failing sequence, or the smallest one found within `triesMax` runs and `secondsMax`. */
 export async function shrink(
   operations: readonly Operation[],
   {
@@ -29,7 +26,7 @@ export async function shrink(
   return smallest;
 }
 
-/** Leaves out runs of operations, long ones first. */
+/** Removes runs of consecutive operations, longest first. */
 async function withoutOperations(operations: readonly Operation[], fails: Fails): Promise<readonly Operation[]> {
   let rest = operations;
   for (let length = Math.ceil(rest.length / 2); length >= 1; length = Math.floor(length / 2)) {
@@ -41,7 +38,7 @@ async function withoutOperations(operations: readonly Operation[], fails: Fails)
   return rest;
 }
 
-/** Leaves out single fields and elements of lists. */
+/** Removes individual fields and list elements. */
 async function withoutFields(operations: readonly Operation[], fails: Fails): Promise<readonly Operation[]> {
   let rest = operations;
   for (let at = 0; at < rest.length; at++) {
@@ -61,7 +58,7 @@ async function withoutFields(operations: readonly Operation[], fails: Fails): Pr
   return rest;
 }
 
-/** The message with one field or one element of a list less, at any depth. */
+/** Yields each variant of the message that omits one field or list element, at any depth. */
 function* smaller(message: AnyMessage): Generator<AnyMessage> {
   for (const [field, value] of Object.entries(message)) {
     const { [field]: _, ...without } = message;
@@ -86,7 +83,7 @@ function size(operations: readonly Operation[]): number {
   return printed(operations).length;
 }
 
-/** One line an operation; what can be read back is not needed: the seed makes it again. */
+/** Formats a sequence with one operation per line. The output need not be parseable, because the seed reproduces it. */
 export function printed(operations: readonly Operation[]): string {
   return operations.map((operation, at) => `  ${at + 1}. ${printedOperation(operation)}`).join("\n");
 }
@@ -106,7 +103,7 @@ function printedCaller({ by }: Exclude<Operation, { kind: "raw" }>): string {
   return by === undefined ? "" : `, by ${by.user} with the ${by.token} token`;
 }
 
-/** JSON, with whole numbers beyond 2^53 as digits. */
+/** Like JSON.stringify, but writes bigints as decimal strings. */
 export function asText(value: unknown): string {
   return JSON.stringify(value, (_, one: unknown) => (typeof one === "bigint" ? `${one}` : one));
 }

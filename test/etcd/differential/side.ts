@@ -1,5 +1,4 @@
-// One of the two servers that are compared: calls it, listens to its watch stream, and writes what it says in a form
-// without ids of its own.
+// Drives one of the two servers under comparison: makes calls, records its watch stream, and normalizes its responses.
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { type Answer, Channel, type Failure, type MessageStream } from "../../support/wire/channel.ts";
 import type { AnyMessage, AnyValue, Integer, Message } from "../../support/wire/messages.ts";
@@ -9,21 +8,21 @@ import { callGateway } from "./gateway.ts";
 import { AUTO_LEASE, type Call, type Caller, mayRecreateKey, type Operation } from "./operations.ts";
 import { asText } from "./shrink.ts";
 
-/** What a server said, comparable: zero fields left out, ids of its own replaced. */
+/** A normalized response: fields with zero values are omitted, and server-specific IDs are replaced. */
 export type Said = { readonly failure: string } | AnyMessage;
 
-/** Changes what a server says before it is looked at: a planted mistake, which the comparison has to find. */
+/** Modifies a response before it is compared, to inject a bug that the tester must detect. */
 export type Tamper = (what: Rpc | "Watch", message: AnyMessage) => AnyMessage;
 
 export const SENTINEL_KEY = "\xff~";
 const SENTINEL_WATCH = 1_000_000;
-/** No server gives out such a token: etcd's have a number that exists at the end, ours a signature. */
+/** A token that neither server issues: etcd's tokens end in an existing index, and Keelson's in a signature. */
 const FORGED_TOKEN = "forgedforgedforg.1";
-/** What revision 1 of a sequence means: this much before its beginning, so that compacted ones are reached. */
+/** Relative revisions count from this many revisions before the sequence starts, so that some are already compacted. */
 const REVISIONS_BEFORE = 3;
 const REVISION_FIELDS = /revision$/;
 
-/** The user of the tests themselves in sequences about users; no request of theirs touches it. It has the role root. */
+/** The tester's own administrator, which has the root role. Generated requests never refer to this user. */
 export const KEEPER = { name: "keeper", password: "k" };
 export const BY_KEEPER: Caller = { user: KEEPER.name, token: "latest" };
 
@@ -39,11 +38,11 @@ export class Side {
   readonly #recreations = new Set<number>();
   #base = 0;
   #autoLeases: bigint[] = [];
-  /** By user, in the order in which they were given out. */
+  /** Each user's tokens, in the order in which they were issued. */
   readonly #tokens = new Map<string, string[]>();
   #ids = { cluster: 0n, member: 0n };
 
-  /** `isGateway`: it is called with JSON, except for watches. */
+  /** If `isGateway` is true, all calls except watches go through the JSON gateway. */
   constructor({
     name,
     member,
@@ -61,14 +60,14 @@ export class Side {
     this.#tamper = tamper ?? ((_, message) => message);
   }
 
-  /** Connects again if need be, and starts the server again if it died. */
+  /** Restarts the server if it has crashed, and reconnects if necessary. */
   async recover(): Promise<void> {
     if (this.#channel?.isOpen === true && this.#member.isRunning) return;
     this.#channel?.close();
     if (!this.#member.isRunning) this.#member.start();
     await this.#member.ready();
     this.#channel = await Channel.connect(this.#member.clientUrl);
-    await this.openToAll(); // a sequence about users may have ended with the server
+    await this.openToAll(); // the server may have crashed with authentication enabled
     const { header } = await this.mustCall("Status", {});
     this.#ids = { cluster: BigInt(header?.cluster_id ?? 0), member: BigInt(header?.member_id ?? 0) };
   }
@@ -80,7 +79,7 @@ export class Side {
     this.#tokens.clear();
   }
 
-  /** Removes all keys and leases; gives the revision that it is at. */
+  /** Removes all keys and leases, and returns the resulting revision. */
   async clear(): Promise<number> {
     this.#watch?.close();
     this.#watch = undefined;
@@ -92,14 +91,16 @@ export class Side {
     return Number(header?.revision);
   }
 
-  /** Brings the server to `revision`, compacts there, opens the watch stream: a sequence can begin. */
+  /**
+   * Prepares for a sequence: advances the server to `revision`, compacts at that revision and opens the watch stream.
+   */
   async begin(revision: number): Promise<void> {
     for (let at = 0; at < revision - 2; ) {
       at = Number((await this.mustCall("Put", { key: SENTINEL_KEY })).header?.revision);
       if (at > revision - 2) throw new Error(`${this.name} is at revision ${at}, should be at ${revision - 2}`);
     }
-    // Both servers have the same past, then: one put at the compacted revision. Not a deletion: what becomes of a
-    // tombstone at just the compacted revision depends on the version.
+    // Give both servers the same history: a single put at the compacted revision. A deletion would not work, because
+    // etcd releases differ in whether they keep a tombstone at exactly that revision.
     await this.mustCall("DeleteRange", { key: SENTINEL_KEY });
     await this.mustCall("Put", { key: SENTINEL_KEY });
     await this.mustCall("Compact", { revision, physical: true });
@@ -115,16 +116,13 @@ export class Side {
     return this.#watch;
   }
 
-  /** The token of a caller on this server; undefined if it never got one. */
+  /** Returns the caller's token for this server, or undefined if the caller has not logged in. */
   tokenOf(caller: Caller | undefined): string | undefined {
     if (caller?.token === "forged") return FORGED_TOKEN;
     return caller && this.#tokens.get(caller.user)?.at(caller.token === "first" ? 0 : -1);
   }
 
-  /**
-   * Carries out one operation; of a watch operation the answer comes on the stream. `as`: with another token than that
-   * of its caller.
-   */
+  /** Executes one operation and returns the normalized response. `as` overrides the caller's token. */
   async run(
     operation: Exclude<Operation, { kind: "watch" }>,
     as?: { readonly token: string | undefined },
@@ -136,12 +134,12 @@ export class Side {
     return this.#call(operation, as === undefined ? this.tokenOf(operation.by) : as.token);
   }
 
-  /** Sends a message on the watch stream and waits for the answer that it must have. */
+  /** Sends a message on the watch stream, and waits for the response if one is expected. */
   async runWatch(request: Message<"WatchRequest">): Promise<void> {
     await this.watch.request(this.#resolved(request as AnyMessage) as Message<"WatchRequest">);
   }
 
-  /** Opens a stream of its own for one watcher. */
+  /** Creates a watcher on a separate stream. */
   async openWatch(request: Message<"WatchRequest">, token: string | undefined): Promise<WatchTranscript> {
     const transcript = this.#transcript(token);
     await transcript.request(this.#resolved(request as AnyMessage) as Message<"WatchRequest">);
@@ -149,25 +147,25 @@ export class Side {
   }
 
   /**
-   * Remembers that a compaction succeeded: whether the tombstones of just that revision remain differs between versions
-   * (3.4.23: no, newer ones: yes), so that watchers are not compared on them.
+   * Records a successful compaction, so that deletion events at exactly that revision are not compared. etcd 3.4.23
+   * drops those tombstones, but newer releases keep them.
    */
   noteCompaction({ request }: Extract<Call, { rpc: "Compact" }>): void {
     this.watch.ignoreDeletionsAt(Number(this.#resolved(request as AnyMessage)["revision"]));
   }
 
-  /** Whether this is the compaction that etcd 3.5 doesn't survive (see exceptions.ts). */
+  /** Whether the operation is a compaction that would crash etcd 3.5 (see exceptions.ts). */
   compactsAtRecreation(operation: Operation): boolean {
     if (operation.kind !== "call" || operation.rpc !== "Compact") return false;
     return this.#recreations.has(this.revisionOf(Number(operation.request.revision)));
   }
 
-  /** What a revision of the sequence is on this server. */
+  /** Converts a relative revision in a sequence into the server's actual revision. */
   revisionOf(relative: number): number {
     return relative <= 0 ? relative : this.#base - REVISIONS_BEFORE + relative;
   }
 
-  /** A call that has to succeed. */
+  /** Makes a call, and throws if it fails. */
   async mustCall<R extends Rpc>(rpc: R, request: RequestOf<R>, by?: Caller): Promise<ResponseMessage<R>> {
     const answer = await callRpc(this.#open(), rpc, request, { token: this.tokenOf(by) });
     if (!answer.ok) throw new Error(`${this.name}: ${rpc}: ${answer.message}`);
@@ -215,7 +213,7 @@ export class Side {
     return this.#channel;
   }
 
-  /** The request with revisions and lease ids as they are on this server. */
+  /** Replaces the relative revisions and lease placeholders in a request with this server's actual values. */
   #resolved(message: AnyMessage): AnyMessage {
     const entries = Object.entries(message).map(([field, value]) => [field, this.#resolvedValue(field, value)]);
     return Object.fromEntries(entries) as AnyMessage;
@@ -256,8 +254,8 @@ export class Side {
 type ResponseMessage<R extends Rpc> = Message<(typeof RPCS)[R]["response"]>;
 
 /**
- * Lists that etcd gives in the order of a hash table, or in one that only its leader knows: leases, and a lease's keys.
- * And permissions, whose order is open where they begin with the same key.
+ * The list fields that are sorted before comparison. etcd returns leases and a lease's keys in hash table order, or in
+ * an order that depends on the leader. The order of permissions with the same start key is unspecified.
  */
 const UNORDERED: { readonly [R in Rpc]?: string } = { LeaseLeases: "leases", LeaseTimeToLive: "keys", RoleGet: "perm" };
 
@@ -273,7 +271,7 @@ function failureOf(answer: Extract<Answer, { readonly ok: false }>): { readonly 
   return { failure: `code ${answer.code}: ${answer.message}${origin}` };
 }
 
-/** Everything that a watch stream said, by watch id. */
+/** Records all responses of a watch stream, by watch ID. */
 export class WatchTranscript {
   readonly #stream: MessageStream;
   readonly #comparable: (message: AnyMessage) => AnyMessage;
@@ -302,7 +300,7 @@ export class WatchTranscript {
     this.#stream = channel.stream(WATCH_PATH, listener, { token: how.token });
   }
 
-  /** Opens the watcher that tells how far the stream is. */
+  /** Creates the sentinel watcher, whose events show how far the stream has progressed. */
   async ready(): Promise<void> {
     await this.request({ create_request: { key: SENTINEL_KEY, watch_id: SENTINEL_WATCH } });
     this.#said.clear();
@@ -315,12 +313,12 @@ export class WatchTranscript {
     await this.#until(() => this.#answers >= answersWanted, 2000);
   }
 
-  /** Waits until the stream has told of `count` puts of the sentinel in all. */
+  /** Waits until the stream has delivered a total of `count` puts of the sentinel key. */
   async reached(count: number): Promise<void> {
     await this.#until(() => this.#sentinels >= count, 5000);
   }
 
-  /** Waits for anything that the stream says, at most so long. */
+  /** Waits up to `milliseconds` for the transcript to grow. */
   async changed(milliseconds: number): Promise<void> {
     const before = this.size;
     await this.#until(() => this.size !== before, milliseconds);
@@ -344,9 +342,7 @@ export class WatchTranscript {
     this.#ignored.add(revision);
   }
 
-  /**
-   * By watch id ("-1": the stream as a whole): answers and events in order; events of one response are told one by one.
-   */
+  /** The control responses and individual events of each watch ID, in order. ID "-1" refers to the whole stream. */
   get said(): AnyMessage {
     const isTold = ({ type, kv }: AnyMessage): boolean =>
       type !== 1 || !this.#ignored.has(Number((kv as Message<"KeyValue"> | undefined)?.mod_revision));
@@ -383,7 +379,7 @@ export class WatchTranscript {
     for (const wakeUp of [...this.#wakeUps]) wakeUp();
   }
 
-  /** The revision of a response with events is at least that of its events, and events are in order. */
+  /** Checks that the events are in revision order, and that none is newer than the header's revision. */
   #checkHeader({ header, events = [] }: Message<"WatchResponse">): void {
     let newest = 0;
     for (const { kv } of events) {

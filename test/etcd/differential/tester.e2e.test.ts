@@ -1,4 +1,5 @@
-// The differential tester finds nothing between etcd and etcd, and every mistake that is planted.
+// Tests the differential tester itself: it must find no difference between two etcd servers, and must detect every
+// injected bug.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdVersion, skipWithout } from "../../support/system-programs.ts";
@@ -41,7 +42,7 @@ const without = (message: AnyMessage, field: string): AnyMessage => {
 const list = (message: AnyMessage, field: string): readonly AnyMessage[] =>
   (message[field] ?? []) as readonly AnyMessage[];
 
-/** Mistakes in what a server says, each in one place, as a bug would make them. */
+/** Injected bugs, each of which corrupts one part of a server's responses. */
 const PLANTED: Readonly<Record<string, Tamper>> = {
   "a range that was cut says that there is no more": (what, message) =>
     what === "Range" ? without(message, "more") : message,

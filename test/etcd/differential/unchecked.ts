@@ -6,7 +6,7 @@ import { call } from "./user-operations.ts";
 
 export interface Unchecked {
   readonly name: string;
-  /** What mended it. */
+  /** The security advisory or etcd release that fixed the bug. */
   readonly why: string;
   readonly operation: Operation;
   readonly refusal: string;

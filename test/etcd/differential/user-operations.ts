@@ -1,5 +1,5 @@
-// Random sequences about users: a cluster with a few of them and their roles, and then requests of all kinds by all of
-// them.
+// Generates random auth sequences. Each creates a few users and roles, and then makes requests of all kinds as those
+// users.
 import { Prng } from "../../../src/base/index.ts";
 import type { AnyMessage, Message } from "../../support/wire/messages.ts";
 import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
@@ -8,12 +8,12 @@ import { type Call, type Caller, ENDS, KEYS, type Operation, OperationGenerator 
 const USERS = ["root", "ann", "ben", "cat"];
 const ROLES = ["root", "r1", "r2", "r3"];
 const PASSWORDS = ["1", "2"];
-/** How often a request changes users and roles, once they are there. */
+/** The probability that a request after the setup changes users or roles. */
 const CHANGES = 0.25;
 
 const AS_ROOT: Caller = { user: "root", token: "latest" };
 
-/** A random sequence; the same for the same seed. It begins with authentication turned on. */
+/** Generates a random sequence, which is deterministic for a given seed. Its setup phase enables authentication. */
 export function randomUserSequence(seed: number | string, { length = 60 } = {}): readonly Operation[] {
   const make = new UserGenerator(new Prng(`users/${seed}`));
   const beginning = make.beginning();
@@ -23,7 +23,7 @@ export function randomUserSequence(seed: number | string, { length = 60 } = {}):
 class UserGenerator {
   readonly #prng: Prng;
   readonly #keys: OperationGenerator;
-  /** Those that the sequence begins with. */
+  /** The users that the setup phase creates. */
   readonly #users: readonly string[];
 
   constructor(prng: Prng) {
@@ -53,12 +53,12 @@ class UserGenerator {
   operation(): Exclude<Operation, { kind: "raw" }> {
     if (!this.#prng.chance(CHANGES)) return this.#aboutKeys();
     const change = this.#change();
-    // 3.4.23 refuses to sign in a user whose old token comes along.
+    // etcd 3.4.23 rejects an Authenticate call that carries an old token.
     if (change.rpc === "Authenticate") return change;
     return { ...change, by: this.#prng.chance(0.8) ? AS_ROOT : this.#caller() };
   }
 
-  /** What other sequences do, but by a user. Where watchers begin is left to those, too. */
+  /** Generates a KV, lease or watch request from a random user. Watch start revisions are left to the key sequences. */
   #aboutKeys(): Exclude<Operation, { kind: "raw" }> {
     for (;;) {
       const operation = this.#keys.operation();
@@ -121,7 +121,7 @@ class UserGenerator {
     });
   }
 
-  /** One key, a range, one that is open, or one that ends before it begins. */
+  /** Returns a single key, a bounded range, an open-ended range or a reversed range. */
   #range(): { readonly key: string; readonly range_end?: string } {
     const key = this.#prng.chance(0.1) ? "\0" : this.#prng.pick(KEYS);
     const range_end = this.#prng.pick(ENDS);
@@ -138,8 +138,8 @@ class UserGenerator {
 }
 
 /**
- * The message without ranges that end before they begin. Nothing is in them, and whether etcd lets a user ask for one
- * depends on the shape of the tree that holds the permissions.
+ * Replaces every empty or reversed range in a message with a single key. Whether etcd permits such a range depends on
+ * the shape of its permission tree, so the result cannot be compared.
  */
 function forwards<T extends object>(message: T): T {
   const { key, range_end, ...rest } = message as AnyMessage;
@@ -154,7 +154,7 @@ function forwards<T extends object>(message: T): T {
   ) as T;
 }
 
-/** A call that comes with no token. */
+/** Builds a call without a token. */
 export function call<R extends Rpc>(rpc: R, request: RequestOf<R>): Call {
   return { kind: "call", rpc, request } as Call;
 }

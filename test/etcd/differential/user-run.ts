@@ -1,5 +1,5 @@
-// Runs a sequence about users on two servers, and finds where they first differ. `left` is etcd 3.4.23, corrected where
-// it is known to be wrong.
+// Runs an auth sequence on two servers and reports the first difference. `left` is etcd 3.4.23, whose responses are
+// corrected for known bugs.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AnyMessage, Message } from "../../support/wire/messages.ts";
@@ -17,15 +17,15 @@ import { expectedFor, Judge } from "./judge.ts";
 import type { Call, Operation } from "./operations.ts";
 import { BY_KEEPER, KEEPER, type Side, type WatchTranscript } from "./side.ts";
 
-/** Events may yet come that neither server should send: both streams have to be silent for so long at the end. */
+/** How long to wait at the end of a sequence, in case unexpected watch events are still in flight. */
 const SILENCE_MS = 50;
-/** Their answers are about the process or its addresses: only whether they are refused is compared. */
+/** The responses of these RPCs are specific to the server process, so only their errors are compared. */
 const OWN_ANSWERS: ReadonlySet<string> = new Set(["MemberList", "Status", "Alarm"]);
 
-/** A watcher on a stream of its own, on both servers. */
+/** A watcher with a separate stream on each server. */
 interface Watcher {
   readonly request: Message<"WatchCreateRequest">;
-  /** Of its client on the left server, which has not seen it if authentication was off. */
+  /** The caller's token for the left server. It was not sent if authentication was disabled at the time. */
   readonly token: string | undefined;
   readonly left: WatchTranscript;
   readonly right: WatchTranscript;
@@ -51,7 +51,7 @@ export async function runUserSequence(
   }
 }
 
-/** Turns authentication off, and leaves only the keeper. */
+/** Disables authentication, and deletes all roles and all users except the tester's administrator. */
 async function forgetUsers(side: Side): Promise<void> {
   await side.recover();
   await side.openToAll();
@@ -90,7 +90,7 @@ class UserRun {
     if (operation.kind === "watch") return this.#watch(operation, at);
     if (this.#pair.left.compactsAtRecreation(operation)) return undefined;
     const changesUsers = /^(User|Role|Auth[ED])/.test(operation.rpc);
-    // Both may take something from a watcher that hasn't been notified yet.
+    // Auth changes and compactions can discard undelivered events, so compare the watchers first.
     const early = changesUsers || operation.rpc === "Compact" ? await this.#compareWatchers(at) : undefined;
     if (early !== undefined) return early;
     const difference = await this.#call(operation, at);
@@ -129,17 +129,21 @@ class UserRun {
     this.#watchers = [];
   }
 
-  /** The keeper, once users have to sign in. */
+  /** The administrator as a caller, or undefined while authentication is disabled. */
   get #keeper(): typeof BY_KEEPER | undefined {
     return this.#isEnabled ? BY_KEEPER : undefined;
   }
 
-  /** While authentication is off, 3.4.23 refuses every token, and newer ones look at none. */
+  /**
+   * Omits the token while authentication is disabled: etcd 3.4.23 would reject it, whereas newer releases ignore it.
+   */
   #leftTokenOf({ by }: Exclude<Operation, { kind: "raw" }>): string | undefined {
     return this.#isEnabled ? this.#pair.left.tokenOf(by) : undefined;
   }
 
-  /** While authentication is off, only invalid permissions are refused that 3.4.23 takes. */
+  /**
+   * Returns the oracle's expected error. While authentication is disabled, only invalid permissions need the oracle.
+   */
   async #refusalOf(...asked: Parameters<Judge["refusalOf"]>): ReturnType<Judge["refusalOf"]> {
     const [operation] = asked;
     const isOpen = !this.#isEnabled && !(operation.kind === "call" && operation.rpc === "RoleGrantPermission");
@@ -151,7 +155,7 @@ class UserRun {
     const token = this.#leftTokenOf(call);
     const refusal = await this.#refusalOf(call, token);
     if (refusal === undefined && call.rpc === "RoleGrantPermission") await this.#forgetPermission(call, token);
-    // Deleting the role root takes it from the keeper, too.
+    // Deleting the root role also revokes it from the administrator, so grant it again.
     if (call.rpc === "AuthEnable" && !this.#isEnabled) await this.#both(makeRoot);
     const [said, right] = await Promise.all([refusal ?? etcd.run(call, { token }), ours.run(call)]);
     const left = expectedFor(call, said);
@@ -161,7 +165,7 @@ class UserRun {
       await this.#both((side) => side.run({ kind: "call", rpc: "Authenticate", request: KEEPER }));
     }
     if (isDone && call.rpc === "AuthDisable") {
-      this.close(); // etcd couldn't tell any more which of the watchers may go on: their tokens are void
+      this.close(); // the watchers' tokens are now invalid, so etcd can no longer check their permissions
       this.#isEnabled = false;
     }
     if (OWN_ANSWERS.has(call.rpc) && isDone && right["failure"] === undefined) return undefined;
@@ -170,15 +174,18 @@ class UserRun {
     return (await this.#isMistakeOfStranger(difference, token)) ? undefined : difference;
   }
 
-  /** etcd tells a stranger first what is wrong with the request, and ours that it is a stranger. */
+  /**
+   * For an invalid request from an unauthenticated caller, etcd reports the validation error, whereas Keelson reports
+   * the authentication error. Returns whether the difference is of that kind.
+   */
   async #isMistakeOfStranger({ left, right }: Difference, token: string | undefined): Promise<boolean> {
     if (!this.#isEnabled || !String(left["failure"]).startsWith("code 3: ")) return false;
     return isDeepStrictEqual(right, await this.#judge.refusalOfToken(token));
   }
 
   /**
-   * etcd replaces the type of a permission only if it is the first one that begins with its key. It adds another one
-   * otherwise, so that a user keeps what should have been taken away.
+   * Works around an etcd bug by revoking a permission before it is granted again. etcd updates a permission's type only
+   * if it is the first permission with that start key. Otherwise, it adds a duplicate and the old access remains.
    */
   async #forgetPermission(
     { request: { name = "", perm = {} } }: Extract<Call, { rpc: "RoleGrantPermission" }>,
@@ -194,7 +201,7 @@ class UserRun {
 
   async #watch(operation: Extract<Operation, { kind: "watch" }>, at: number): Promise<Difference | undefined> {
     const request = operation.request.create_request;
-    if (request === undefined) return undefined; // made smaller
+    if (request === undefined) return undefined; // the field was removed by shrinking
     const token = this.#leftTokenOf(operation);
     const refusal = await this.#refusalOf(operation, token);
     const { left: etcd, right: ours } = this.#pair;
@@ -212,7 +219,7 @@ class UserRun {
     return difference;
   }
 
-  /** Watchers whose clients may no longer read the keys: ours ends them, etcd doesn't. */
+  /** Checks that Keelson has cancelled the watchers whose users lost read access. etcd does not cancel them. */
   async #endForbidden(at: number): Promise<Difference | undefined> {
     for (const watcher of this.#isEnabled ? this.#watchers : []) {
       const refusal = await this.#judge.refusalOfWatch(watcher.request, watcher.token);
@@ -227,7 +234,7 @@ class UserRun {
     return undefined;
   }
 
-  /** The message that ends the only watcher of a stream; undefined if none comes. */
+  /** Waits for the cancellation of the stream's only watcher. Returns undefined on timeout. */
   async #endOf(stream: WatchTranscript): Promise<AnyMessage | undefined> {
     for (const deadline = performance.now() + this.#timeoutMs; ; await stream.changed(50)) {
       const told = (stream.said["0"] ?? []) as readonly AnyMessage[];
@@ -259,7 +266,7 @@ class UserRun {
 
 const CODES: Readonly<Record<string, number>> = { InvalidArgument: 3, PermissionDenied: 7, Unauthenticated: 16 };
 
-/** The reason in a watcher's cancellation, as that of a refused call. */
+/** Formats a watcher's cancel_reason like the error of a unary call. */
 function refusalIn(message: AnyMessage | undefined): string {
   const [, name = "", text] = /^rpc error: code = (\w+) desc = (.*)$/.exec(String(message?.["cancel_reason"])) ?? [];
   return name === "" ? `none: ${JSON.stringify(message)}` : `code ${CODES[name]}: ${text}`;
