@@ -27,7 +27,7 @@ if (values.help) {
 }
 
 const range = /^(\d+)(?:\.\.(\d+))?$/.exec(values.seeds);
-if (range === null) fail(`--seeds ${values.seeds}: allowed is one number, or a range such as 1..2000`);
+if (range === null) fail(`--seeds ${values.seeds}: expected a number or a range such as 1..2000`);
 const [from, to] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])];
 
 const result: CampaignResult = await runCampaign({
@@ -46,16 +46,16 @@ if (result.reports.length > 0) process.exitCode = 1;
 
 function product(word: string): Product {
   const found = PRODUCTS.find((one) => one === word);
-  return found ?? fail(`"${word}": allowed are ${PRODUCTS.join(", ")}`);
+  return found ?? fail(`"${word}": expected one of ${PRODUCTS.join(", ")}`);
 }
 
 function subject(word: string): keyof typeof SUBJECTS {
   if (word === "keys" || word === "users") return word;
-  return fail(`--about ${word}: allowed are ${Object.keys(SUBJECTS).join(", ")}`);
+  return fail(`--about ${word}: expected one of ${Object.keys(SUBJECTS).join(", ")}`);
 }
 
 function positive(flag: string, text: string): number {
-  return /^[1-9]\d*$/.test(text) ? Number(text) : fail(`--${flag} ${text}: allowed is a number from 1`);
+  return /^[1-9]\d*$/.test(text) ? Number(text) : fail(`--${flag} ${text}: expected a positive integer`);
 }
 
 function fail(message: string): never {

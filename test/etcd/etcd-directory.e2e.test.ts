@@ -61,7 +61,7 @@ async function assertUsersHold(ctl: Etcdctl): Promise<void> {
 const hashOf = async (ctl: Etcdctl): Promise<string> =>
   (await ctl.prints(ROOT, "endpoint", "hashkv")).split(", ")[1] ?? "";
 
-test("a cluster of one that was shut down goes on with its keys, history, lease, users and ids", { skip }, async () => {
+test("Keelson opens a single-member etcd directory with its keys, history, leases, users and IDs", { skip }, async () => {
   const cluster = await Cluster.start({ product: "etcd", flags: ["--bcrypt-cost=4"] });
   const successor = succeeded(cluster.member(0));
   try {
@@ -99,7 +99,7 @@ test("a cluster of one that was shut down goes on with its keys, history, lease,
   }
 });
 
-test("writes that are only in etcd's log are not lost: the directory is refused until etcd has applied them", {
+test("an etcd directory whose last writes are only in the WAL is rejected until etcd has applied them", {
   skip,
 }, async () => {
   const flags = ["--backend-batch-interval=1h", "--backend-batch-limit=1000000"];
@@ -131,7 +131,7 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
   }
 });
 
-test("three members that etcdctl has restored become a cluster; those of a running one must be restored first", {
+test("Keelson starts from three directories restored by etcdctl, but rejects the original member directories", {
   skip,
 }, async () => {
   const directory = temporaryDirectory();
@@ -172,7 +172,7 @@ test("three members that etcdctl has restored become a cluster; those of a runni
   }
 });
 
-test("a directory opens without .snap files and the beginning of its log", { skip }, async (t) => {
+test("Keelson opens an etcd directory without its .snap files and its first WAL segment", { skip }, async (t) => {
   await using cluster = await Cluster.start({ product: "etcd", flags: ["--snapshot-count=5"] });
   const etcd = cluster.member(0);
   const filesOf = (pattern: string): string[] => globSync(path.join(etcd.dataDir, "member", pattern)).sort();
@@ -192,7 +192,7 @@ test("a directory opens without .snap files and the beginning of its log", { ski
   await successor.stop();
 });
 
-test("membership changes that etcd rejected do not count as members", { skip }, async () => {
+test("opening an etcd directory ignores membership changes that etcd rejected", { skip }, async () => {
   await using cluster = await Cluster.start({ product: "etcd" });
   const ctl = new Etcdctl(cluster);
   const [, , , peerUrl] = (await ctl.prints("member", "list")).split(", ");

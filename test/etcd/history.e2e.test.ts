@@ -8,7 +8,7 @@ import { Cluster } from "../support/cluster/cluster.ts";
 import { collect } from "../support/collect.ts";
 import { etcdVersion, skipWithout } from "../support/system-programs.ts";
 
-test("the history of a key in etcd ends, or is refused", { skip: skipWithout("etcd") }, async () => {
+test("client.history against etcd returns the full history or fails as unimplemented", { skip: skipWithout("etcd") }, async () => {
   await using cluster = await Cluster.start({ product: "etcd" });
   const endpoints = [cluster.endpoints];
   await using anyone = new Client({ endpoints });
@@ -16,7 +16,7 @@ test("the history of a key in etcd ends, or is refused", { skip: skipWithout("et
   await anyone.delete("a");
   await anyone.put("b", "1"); // so that the history of "a" doesn't end with the newest revision
   const types = (await collect(anyone.history("a"))).flatMap(({ events }) => events.map(({ type }) => type));
-  assert.deepEqual(types, ["put", "delete"], "a user who may read all keys gets it from every version");
+  assert.deepEqual(types, ["put", "delete"], "a user who may read all keys gets the history from any etcd");
   for (const user of ["root", "ann"]) await anyone.auth.addUser(user, { password: user });
   await anyone.auth.grantRole("root", "root");
   await anyone.auth.addRole("reader");

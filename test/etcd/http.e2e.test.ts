@@ -66,7 +66,7 @@ for (const product of ["keelson", "etcd"] as const) {
       assert.equal((await client.getKey("absolute"))?.version, 1);
     });
 
-    test("the unused members of a oneof may be null", async () => {
+    test("the JSON gateway accepts null for the unused fields of a oneof", async () => {
       const success = [{ request_put: null, request_range: { key: btoa("a") } }];
       const { body } = await ask({ method: "POST", path: "/v3/kv/txn" }, { success });
       assert.deepEqual(Object.keys(JSON.parse(String(body)).responses[0]), ["response_range"]);
@@ -95,7 +95,7 @@ for (const product of ["keelson", "etcd"] as const) {
       assert.equal(await client.getKey("z"), undefined);
     });
 
-    test("each message of a watch is one chunk, however large", async (t) => {
+    test("each JSON watch message is sent as one HTTP chunk, regardless of its size", async (t) => {
       for (let first = 0; first < 1500; first += 100) {
         const puts = Array.from({ length: 100 }, (_, at) => op.put(`k/${first + at}`, "v".repeat(500)));
         await client.txn({ do: puts }).commit();

@@ -42,7 +42,7 @@ async function assertRefusedByEtcd(member: MemberProcess, dataDir = member.dataD
   assert.match(stderr, /member\/(snap\/)?\.touch: (not|is) a directory/);
 }
 
-test("a directory is refused while etcd runs, and if its store lacks entries of its log", { skip }, async () => {
+test("an etcd directory is rejected while etcd is running, or if its backend lacks committed WAL entries", { skip }, async () => {
   const flags = ["--backend-batch-interval=1h", "--backend-batch-limit=1000000"];
   await using cluster = await Cluster.start({ product: "etcd", size: 3, flags });
   const leader = cluster.member(await cluster.leader());
@@ -74,7 +74,7 @@ test("a directory is refused while etcd runs, and if its store lacks entries of 
   assert.deepEqual({ keys, revision }, { keys: 2, revision: 3 });
 });
 
-test("a restore notices an older store, a missing log, damage, and an etcd that starts meanwhile", {
+test("restoring from an etcd directory detects a stale backend, a missing WAL, corruption and a restarted etcd", {
   skip,
 }, async () => {
   await using cluster = await Cluster.start({ product: "etcd", flags: ["--snapshot-count=2"] });
@@ -110,7 +110,7 @@ test("a restore notices an older store, a missing log, damage, and an etcd that 
   await assert.rejects(restore(member), /there is no log in .*; if etcd had a --wal-dir, move that directory there/);
 });
 
-test("after a crash at any step of a migration in place, only one of the two programs has the directory", {
+test("after a crash at any step of an in-place migration, etcd cannot start and Keelson can resume", {
   skip,
 }, async (t) => {
   await using cluster = await Cluster.start({ product: "etcd" });
@@ -142,7 +142,7 @@ test("after a crash at any step of a migration in place, only one of the two pro
   }
 });
 
-test("a single member with a --wal-dir is migrated in place, and back with Keelson's writes", { skip }, async () => {
+test("a member with --wal-dir can be migrated in place, and moved back to etcd with Keelson's writes", { skip }, async () => {
   await using cluster = await Cluster.create({ product: "etcd" });
   const member = cluster.member(0);
   const [walDir, backup] = [path.join(cluster.directory, "log"), path.join(cluster.directory, "backup.db")];
@@ -182,7 +182,7 @@ test("a single member with a --wal-dir is migrated in place, and back with Keels
   assert.equal(await ctl.prints("get", "balance"), "balance\n100\n");
 });
 
-test("the files that an earlier release left are moved aside, with a warning if etcd has written to them", {
+test("etcd files left by an earlier Keelson release are quarantined, with a warning if etcd has modified them", {
   skip: skip || skipWithoutRelease("756280a2"),
 }, async () => {
   await using cluster = await Cluster.start({ product: "etcd" });

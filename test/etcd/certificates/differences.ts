@@ -13,7 +13,7 @@ export interface StatedDifference {
 export const STATED_DIFFERENCES: readonly StatedDifference[] = [
   {
     name: "RSA key of fewer than 2048 bits",
-    why: "OpenSSL refuses it as too weak",
+    why: "OpenSSL rejects it as too weak",
     appliesTo: ({ leaf, issuers }) =>
       [leaf, ...issuers].some(({ privateKey }) => (privateKey.asymmetricKeyDetails?.modulusLength ?? 2048) < 2048),
   },
@@ -47,8 +47,8 @@ export const STATED_DIFFERENCES: readonly StatedDifference[] = [
       ),
   },
   {
-    name: "name constraints in a chain that OpenSSL refuses",
-    why: "only OpenSSL checks name constraints, so its refusal is final",
+    name: "name constraints in a chain that OpenSSL rejects",
+    why: "only OpenSSL checks name constraints, so its rejection is final",
     appliesTo: ({ issuers }) => issuers.some(({ profile }) => (profile.permitted ?? profile.excluded) !== undefined),
   },
   {

@@ -11,7 +11,7 @@ const PKIS = 8;
 
 const skip = skipWithout("etcd", "etcdctl") || skipWithoutRelease("915ba75");
 
-test(`etcd and Keelson admit the same certificates, but for the stated differences (seeds from ${SEED})`, {
+test(`etcd and Keelson accept the same certificates, except for documented differences (seeds from ${SEED})`, {
   skip,
 }, async (t) => {
   const { counts, failures, summary } = await runCampaign({ seeds: seedsFrom(SEED, PKIS) });

@@ -68,7 +68,7 @@ async function outputs(t: TestContext, product: Product, authority: TestAuthorit
   return printed;
 }
 
-test("the common name of a certificate is a user, as with etcd", {
+test("a client certificate's common name identifies the user, as in etcd", {
   skip: skipWithout("etcd", "etcdctl"),
 }, async (t) => {
   const authority = new TestAuthority();

@@ -27,7 +27,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     await cluster?.stop();
   });
 
-  test("put, get and del, with their flags", async () => {
+  test("etcdctl put, get and del work with their flags", async () => {
     assert.equal(await ctl.prints("put", "foo", "bar"), "OK\n");
     assert.equal(await ctl.prints("put", "foo", "bar2", "--prev-kv"), "OK\nfoo\nbar\n");
     assert.equal(await ctl.prints("put", "foo1", "b1"), "OK\n");
@@ -55,7 +55,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(await ctl.prints("del", "--from-key", ""), "0\n");
   });
 
-  test("get --rev sees the past, until compaction takes it", async () => {
+  test("etcdctl get --rev reads an old revision until it is compacted", async () => {
     const revisionOf = async (): Promise<number> => {
       const answer: unknown = JSON.parse(await ctl.prints("get", "past", "-w=json"));
       return (answer as { readonly header: { readonly revision: number } }).header.revision;
@@ -73,7 +73,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(await ctl.prints("compaction", "--physical", `${now + 1}`), `compacted revision ${now + 1}\n`);
   });
 
-  test("txn reads compares and both branches", async () => {
+  test("etcdctl txn evaluates the comparisons and runs the success or failure branch", async () => {
     await ctl.prints("put", "tx", "a");
     const yes = await ctl.run(["txn"], { input: 'value("tx") = "a"\n\nput tx b\nget tx\n\nput tx c\n\n' });
     assert.equal(yes.stdout.trim().replaceAll(/\n+/g, "\n"), "SUCCESS\nOK\ntx\nb");
@@ -83,7 +83,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.match(twice.stderr, /duplicate key given in txn request/);
   });
 
-  test("watch tells what was, what is, and runs commands", async () => {
+  test("etcdctl watch prints past and live events, and can run a command for each event", async () => {
     const first: unknown = JSON.parse(await ctl.prints("put", "w/1", "a", "-w=json"));
     const { revision } = (first as { readonly header: { readonly revision: number } }).header;
     const watch = ctl.start("watch", "--prefix", "w/", "--prev-kv", `--rev=${revision}`);
@@ -109,7 +109,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     return stdout + stderr;
   }
 
-  test("lease grant, timetolive, list, keep-alive and revoke", async () => {
+  test("etcdctl lease grant, timetolive, list, keep-alive and revoke print the expected output", async () => {
     const granted = /^lease ([0-9a-f]+) granted with TTL\(600s\)\n$/.exec(await ctl.prints("lease", "grant", "600"));
     const lease = granted?.[1] ?? "";
     assert.notEqual(lease, "");
@@ -132,7 +132,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.match(await ctl.fails("lease", "keep-alive", "--once", lease), /requested lease not found/);
   });
 
-  test("a lease that is not kept alive expires, and takes its keys along", async () => {
+  test("a lease without keep-alives expires, and its keys are deleted", async () => {
     const grant = async (ttl: number): Promise<string> =>
       /lease (\S+)/.exec(await ctl.prints("lease", "grant", `${ttl}`))?.[1] ?? "";
     const putWith = (lease: string): Promise<Outcome> => ctl.run(["put", `--lease=${lease}`, "short", "x", "-w=json"]);
@@ -151,7 +151,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(await ctl.prints("lease", "timetolive", lease), `lease ${lease} already expired\n`);
   });
 
-  test("lock gives the lock to one after the other", async () => {
+  test("etcdctl lock blocks until the current holder releases the lock", async () => {
     const holder = ctl.start("lock", "mutex");
     await holder.prints(/^mutex\/[0-9a-f]+\n/);
     const waiting = ctl.start("lock", "mutex", "--", "sh", "-c", 'echo "has $ETCD_LOCK_KEY"');
@@ -166,7 +166,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(await ctl.prints("get", "--prefix", "mutex/"), "");
   });
 
-  test("elect makes one leader, and tells observers", async () => {
+  test("etcdctl elect elects one leader at a time and notifies observers", async () => {
     const observer = ctl.start("elect", "-l", "election");
     const first = ctl.start("elect", "election", "one");
     await first.prints(/^election\/[0-9a-f]+\none\n/);
@@ -180,8 +180,8 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     await Promise.all([first.ended(), second.ended()]);
   });
 
-  test("endpoint health, status and hashkv", async () => {
-    // etcdctl 3.4 tells of health on stderr.
+  test("etcdctl endpoint health, status and hashkv report all three members", async () => {
+    // etcdctl 3.4 prints the health report to stderr.
     const health = await ctl.run(["endpoint", "health", "--cluster"]);
     assert.equal(health.status, 0);
     assert.equal((health.stdout + health.stderr).match(/is healthy: successfully committed proposal/g)?.length, 3);
@@ -212,7 +212,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     }
   }
 
-  test("member list, add, update, promote and remove, with a learner that catches up", async () => {
+  test("etcdctl can list, add, update, promote and remove members", async () => {
     await listsThreeStarted();
     const learner = await cluster.createJoiner("m4");
     // Membership changes are rejected until the members have been connected for five seconds.
@@ -242,7 +242,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.match(await ctl.fails("member", "remove", id), /member not found/);
   });
 
-  test("move-leader, defrag, alarm and snapshot save", async () => {
+  test("etcdctl move-leader, defrag, alarm and snapshot save succeed", async () => {
     const leader = await cluster.leader();
     const ids = (await ctl.lines("member", "list")).map((line) => line.split(", "));
     const target = ids.find(([, , name]) => name === cluster.member((leader + 1) % 3).name)?.[0] ?? "";
@@ -258,7 +258,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(statSync(file).size % 512, 32, "the last 32 bytes are the checksum");
   });
 
-  test("make-mirror copies keys to another cluster", async () => {
+  test("etcdctl make-mirror copies keys to another cluster", async () => {
     const destination = await Cluster.start({ product });
     try {
       await ctl.prints("put", "mirror/1", "a");
@@ -280,7 +280,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     }
   });
 
-  test("a full store raises the alarm; compaction, defrag and disarm let it go on", async () => {
+  test("after a NOSPACE alarm, etcdctl compaction, defrag and alarm disarm make the store writable again", async () => {
     const small = await Cluster.start({ product, flags: ["--quota-backend-bytes=4194304"] });
     try {
       const smallCtl = new Etcdctl(small);

@@ -36,9 +36,9 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     return json;
   }
 
-  test("put, range, txn and deleterange", async () => {
+  test("the JSON gateway serves put, range, txn and deleterange", async () => {
     const put = await ok("/v3/kv/put", { key: base64("foo"), value: base64("bar") });
-    assert.match(String((put["header"] as Json)["revision"]), /^\d+$/, "64-bit numbers are texts");
+    assert.match(String((put["header"] as Json)["revision"]), /^\d+$/, "64-bit numbers are strings");
     const range = await ok("/v3/kv/range", { key: base64("foo"), range_end: base64("fop") });
     const [kv] = range["kvs"] as readonly Json[];
     assert.equal(kv?.["key"], base64("foo"));
@@ -59,7 +59,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     assert.equal(deleted["deleted"], "1");
   });
 
-  test("errors have HTTP statuses, codes and etcd's texts", async () => {
+  test("JSON gateway errors have the right HTTP status, gRPC code and etcd message", async () => {
     const noKey = await post("/v3/kv/range", {});
     assert.equal(noKey.status, 400);
     assert.equal(noKey.json["code"], 3);
@@ -73,7 +73,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     assert.equal((await post("/v3/kv/nothing", {})).status, 404);
   });
 
-  test("leases: grant, timetolive, keepalive, leases, revoke", async () => {
+  test("the JSON gateway grants, inspects, renews, lists and revokes leases", async () => {
     const granted = await ok("/v3/lease/grant", { TTL: 600 });
     const ID = String(granted["ID"]);
     assert.equal(granted["TTL"], "600");
@@ -87,7 +87,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     assert.equal("kvs" in (await ok("/v3/kv/range", { key: base64("leased") })), false);
   });
 
-  test("watch is lines of JSON as things happen", async () => {
+  test("/v3/watch streams events as JSON lines", async () => {
     const body = JSON.stringify({ create_request: { key: base64("watched") } });
     const watch = new RunningProgram("curl", ["-sN", "-X", "POST", "-d", body, `${address}/v3/watch`]);
     await watch.prints('"created":true');
@@ -103,7 +103,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     assert.ok(lines.length >= 3 && lines.every((line) => "result" in line), watch.stdout);
   });
 
-  test("lock, election, members, status and compaction", async () => {
+  test("the JSON gateway serves locks, elections, the member list, status and compaction", async () => {
     const lease = String((await ok("/v3/lease/grant", { TTL: 600 }))["ID"]);
     const { key } = await ok("/v3/lock/lock", { name: base64("mutex"), lease });
     assert.match(Buffer.from(String(key), "base64").toString(), /^mutex\/[0-9a-f]+$/);
@@ -124,7 +124,7 @@ describe(`curl against the JSON gateway of ${product}`, { skip: skipWithout("cur
     assert.equal((await post("/v3/kv/compaction", { revision: String(revision) })).status, 400);
   });
 
-  test("health, version and metrics", async () => {
+  test("/health, /version and /metrics respond in etcd's format", async () => {
     const get = async (path: string): Promise<string> =>
       (await runProgram("curl", ["-sf", `${address}${path}`])).stdout;
     assert.equal(JSON.parse(await get("/health")).health, "true");

@@ -25,7 +25,7 @@ interface Clients {
   readonly direct: Client;
 }
 
-test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, async (t) => {
+test("Keelson's client works through etcd's gRPC proxy", { skip: skipWithout("etcd") }, async (t) => {
   const cluster = await Cluster.start({ product: "keelson" });
   t.after(() => cluster.stop());
   const proxy = await startProxy(t, cluster);
@@ -42,13 +42,13 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
   const as = (user: string, password = user): Clients => clientsOf({ user, password });
   const anyone = clientsOf();
 
-  await t.test("histories equal those of the member", () => histories(anyone));
-  await t.test("keys and watches", () => keys(anyone.proxied));
-  await t.test("leases, locks and elections", () => leases(anyone.proxied));
-  await t.test("members and maintenance", () => maintenance(anyone));
-  await t.test("errors equal those of the member", () => errors(anyone));
-  await t.test("users and roles", () => users(anyone, as));
-  await t.test("the proxy gets no progress request", async () => {
+  await t.test("history() returns the same events through the proxy as directly", () => histories(anyone));
+  await t.test("key operations and watches work through the proxy", () => keys(anyone.proxied));
+  await t.test("leases, locks and elections work through the proxy", () => leases(anyone.proxied));
+  await t.test("cluster and maintenance calls work through the proxy", () => maintenance(anyone));
+  await t.test("calls fail with the same errors through the proxy as directly", () => errors(anyone));
+  await t.test("authentication and user management work through the proxy", () => users(anyone, as));
+  await t.test("the client sends no watch progress requests to the proxy", async () => {
     assert.doesNotMatch(await proxy.stop(), /not supported request type/); // logged from 3.5 on
   });
 });

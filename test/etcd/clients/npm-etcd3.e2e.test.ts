@@ -24,7 +24,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     await cluster?.stop();
   });
 
-  test("keys: put, get, ranges, counts, deletes", async () => {
+  test("etcd3 can put, get, list, count and delete keys", async () => {
     await client.put("a/1").value("one");
     await client.put("a/2").value(2);
     assert.equal(await client.get("a/1").string(), "one");
@@ -38,7 +38,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     assert.deepEqual(await client.getAll().prefix("a/").keys(), []);
   });
 
-  test("transactions compare before they write", async () => {
+  test("etcd3's conditional transactions and software transactional memory work", async () => {
     const put = async (): Promise<boolean> => {
       const { succeeded } = await client
         .if("t", "Create", "==", 0)
@@ -57,7 +57,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     assert.equal(await client.get("t").string(), "xy");
   });
 
-  test("a lease keeps its keys while it is kept alive, and takes them along", async () => {
+  test("etcd3 can renew a lease, and revoking the lease deletes its keys", async () => {
     const lease = client.lease(600);
     await lease.put("leased").value("x");
     const alive = once(lease, "keepaliveSucceeded");
@@ -69,14 +69,14 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     await assert.rejects(lease.keepaliveOnce(), EtcdLeaseInvalidError);
   });
 
-  test("a lock is held by one", async () => {
+  test("an etcd3 lock cannot be acquired while it is held", async () => {
     const lock = await client.lock("mutex").acquire();
     await assert.rejects(client.lock("mutex").acquire(), EtcdLockFailedError);
     await lock.release();
     assert.equal(await client.lock("mutex").do(async () => "inside"), "inside");
   });
 
-  test("an election has one leader, and the next when it resigns", async () => {
+  test("in an etcd3 election, the next candidate is elected when the leader resigns", async () => {
     const election = client.election("vote", 5);
     const first = election.campaign("one");
     await once(first, "elected");
@@ -96,7 +96,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     await second.resign();
   });
 
-  test("a watcher gets every event in order, and those of the past", async () => {
+  test("an etcd3 watcher receives past and live events in order", async () => {
     const { header } = await client.put("w/0").value("0");
     const watcher = await client.watch().prefix("w/").startRevision(header.revision).create();
     const seen: string[] = [];
@@ -114,7 +114,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
     await watcher.cancel();
   });
 
-  test("it goes on when the leader is killed", async () => {
+  test("etcd3 can write to the surviving members after the leader is killed", async () => {
     const leader = await cluster.leader();
     await cluster.member(leader).kill();
     const survivors = new Etcd3({

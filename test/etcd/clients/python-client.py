@@ -1,4 +1,4 @@
-"""Uses a cluster through Debian's python3-etcd3; prints one line for each thing that it saw. Arguments: host port."""
+"""Exercises a cluster with Debian's python3-etcd3 and prints each result. Arguments: HOST PORT SNAPSHOT_FILE."""
 
 import sys
 import threading
@@ -58,7 +58,7 @@ print("members", len(list(client.members)))
 print("deleted", client.delete_prefix("py/").deleted)
 try:
     client.compact(10**9)
-except Exception as error:  # the library has no class of its own for it
+except Exception as error:  # the library has no specific exception class for this error
     print("future", " ".join(str(error).split()))
 snapshot = sys.argv[3]
 with open(snapshot, "wb") as file:

@@ -43,7 +43,7 @@ class Backups implements AsyncDisposable {
   }
 }
 
-test("etcd restores our backup and we etcd's, with the same history", {
+test("etcd and Keelson restore each other's backups with the same KV hash", {
   skip: skipWithout("etcd", "etcdctl"),
 }, async () => {
   await using backups = new Backups();
@@ -72,7 +72,7 @@ test("etcd restores our backup and we etcd's, with the same history", {
   assert.match(await again.prints("lease", "list"), /found 1 leases/);
 });
 
-test("users, roles and passwords travel with a backup, to etcd and back", {
+test("users, roles and passwords survive a backup and restore from Keelson to etcd and back", {
   skip: skipWithout("etcd", "etcdctl"),
 }, async () => {
   await using backups = new Backups();

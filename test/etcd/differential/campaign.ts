@@ -100,7 +100,7 @@ export async function compareAll(pair: Pair, options: CampaignOptions): Promise<
     answers += result.answers;
     if (sequences % 100 === 0) onProgress?.(`${sequences} sequences, ${answers} answers compared`);
     if (result.difference === undefined) continue;
-    onProgress?.(`seed ${seed}: a difference; shrinking ${sequence.length} operations`);
+    onProgress?.(`seed ${seed}: found a difference; shrinking ${sequence.length} operations`);
     const start = { operations: sequence.slice(0, result.difference.at + 1), difference: result.difference };
     const found = await shrunk(pair, start, { about, shrinkSecondsMax });
     const text = report(found, { seed, options });

@@ -100,7 +100,7 @@ class Run {
     const [left, right] = await this.#both((side) => side.run(operation));
     if (compacts && "header" in left && "header" in right)
       await this.#both(async (side) => side.noteCompaction(operation));
-    return this.#compare({ at, what: "answer", left, right, operation });
+    return this.#compare({ at, what: "response", left, right, operation });
   }
 
   async finish(at: number): Promise<Difference | undefined> {

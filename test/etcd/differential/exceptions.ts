@@ -32,28 +32,28 @@ export interface Exception {
 export const EXCEPTIONS: readonly Exception[] = [
   {
     name: "unknown sort target",
-    why: "it ends the process of etcd; from 3.6 on it is refused",
+    why: "the request crashes etcd; 3.6 and later reject it",
     operation: { kind: "call", rpc: "Range", request: { key: "a", range_end: "z", sort_target: 9 } },
     ours: "code 3: etcdserver: invalid sort option",
     etcd: undefined,
   },
   {
     name: "unknown sort order",
-    why: "etcd takes it for no order; from 3.6 on it is refused",
+    why: "etcd ignores the order; 3.6 and later reject the request",
     operation: { kind: "call", rpc: "Range", request: { key: "a", sort_order: 3 } },
     ours: "code 3: etcdserver: invalid sort option",
     etcd: "accepted",
   },
   {
     name: "unknown compare result",
-    why: "etcd takes such a comparison as true; it cannot be meant, so we refuse it",
+    why: "etcd treats the comparison as true; Keelson rejects it, because it cannot be intended",
     operation: { kind: "call", rpc: "Txn", request: { compare: [{ key: "a", result: 4, target: 0, version: 7 }] } },
     ours: "code 3: etcdserver: invalid compare result",
     etcd: "accepted",
   },
   {
     name: "a put that keeps the value of a key that the same transaction deletes",
-    why: "etcd does not see that a deletion of everything from a key on overlaps, and dies when it carries it out",
+    why: "etcd misses the overlap with an open-ended deletion, and crashes when it executes the transaction",
     operation: {
       kind: "call",
       rpc: "Txn",
@@ -68,8 +68,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     etcd: undefined,
   },
   {
-    name: "the same in the failure branch of a nested transaction that puts the key in both",
-    why: "etcd dies whenever it takes that branch",
+    name: "an ignore_lease put of a deleted key, in the failure branch of a nested transaction",
+    why: "etcd crashes whenever it takes that branch",
     operation: {
       kind: "call",
       rpc: "Txn",

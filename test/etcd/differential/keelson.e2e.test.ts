@@ -11,38 +11,38 @@ import { runUserSequence } from "./user-run.ts";
 const skip = skipWithout("etcd");
 const first = Number(process.env["KEELSON_SEED"] ?? 1);
 
-test("we differ from etcd in nothing that a random sequence finds", { skip }, async (t) => {
+test("Keelson and etcd respond identically to random KV, lease and watch sequences", { skip }, async (t) => {
   const result = await runCampaign({ left: "etcd", right: "keelson", seeds: seedsFrom(first, 30) });
   t.diagnostic(result.summary);
   assert.equal(result.reports.length, 0, result.reports.join("\n"));
 });
 
-test("nor does a follower of ours differ from one of etcd's", { skip }, async (t) => {
+test("Keelson and etcd followers respond identically to random sequences", { skip }, async (t) => {
   const result = await runCampaign({ left: "etcd", right: "keelson", size: 3, seeds: seedsFrom(first + 1000, 10) });
   t.diagnostic(result.summary);
   assert.equal(result.reports.length, 0, result.reports.join("\n"));
 });
 
-test("nor do we in what users may do", { skip }, async (t) => {
+test("Keelson and etcd make the same authorization decisions on random sequences", { skip }, async (t) => {
   const result = await runCampaign({ left: "etcd", right: "keelson", about: "users", seeds: seedsFrom(first, 10) });
   t.diagnostic(result.summary);
   assert.equal(result.reports.length, 0, result.reports.join("\n"));
 });
 
-test("nor through the JSON gateway, with JSON Web Tokens", { skip }, async (t) => {
+test("Keelson's JSON gateway with JWTs makes the same authorization decisions as etcd", { skip }, async (t) => {
   const options = { left: "etcd", right: "keelson", about: "users", gateway: true } as const;
   const result = await runCampaign({ ...options, seeds: seedsFrom(first + 500, 5) });
   t.diagnostic(result.summary);
   assert.equal(result.reports.length, 0, result.reports.join("\n"));
 });
 
-test("what 3.4.23 doesn't check is refused here", { skip }, async () => {
+test("Keelson rejects the unauthorized requests that etcd 3.4.23 fails to check", { skip }, async () => {
   const sequence = [...BEFORE_UNCHECKED, ...UNCHECKED.map(({ operation }) => operation)];
   const { difference } = await withPair({ left: "etcd", right: "keelson" }, (pair) => runUserSequence(pair, sequence));
   assert.equal(difference, undefined);
 });
 
-test("each exception is as it is written down", { skip }, async () => {
+test("each intentional difference from etcd behaves as exceptions.ts describes", { skip }, async () => {
   for (const exception of EXCEPTIONS) {
     const answers = await withPair({ left: "etcd", right: "keelson" }, async ({ left, right }) => {
       const say = async (side: Side): Promise<string> => {

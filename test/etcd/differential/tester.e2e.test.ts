@@ -13,7 +13,7 @@ import { runUserSequence } from "./user-run.ts";
 
 const skip = skipWithout("etcd");
 
-test("etcd differs from etcd in nothing", { skip }, async (t) => {
+test("the differential tester finds no differences between two etcd servers", { skip }, async (t) => {
   const result = await runCampaign({
     left: "etcd",
     right: "etcd",
@@ -25,7 +25,7 @@ test("etcd differs from etcd in nothing", { skip }, async (t) => {
 
 const skipNewer = skip || (etcdVersion().startsWith("3.4.") ? false : "only etcd 3.4 carries these requests out");
 
-test("what 3.4.23 doesn't check is found when it takes our place", { skip: skipNewer }, async () => {
+test("the differential tester detects the missing authorization checks of etcd 3.4.23", { skip: skipNewer }, async () => {
   await withPair({ left: "etcd", right: "etcd" }, async (pair) => {
     for (const { name, why, operation, refusal } of UNCHECKED) {
       const { difference } = await runUserSequence(pair, [...BEFORE_UNCHECKED, operation]);
@@ -44,11 +44,11 @@ const list = (message: AnyMessage, field: string): readonly AnyMessage[] =>
 
 /** Injected bugs, each of which corrupts one part of a server's responses. */
 const PLANTED: Readonly<Record<string, Tamper>> = {
-  "a range that was cut says that there is no more": (what, message) =>
+  "a truncated Range response omits the more flag": (what, message) =>
     what === "Range" ? without(message, "more") : message,
-  "a delete forgets the previous pairs when there are several": (what, message) =>
+  "DeleteRange omits prev_kvs if it deletes several keys": (what, message) =>
     what === "DeleteRange" && list(message, "prev_kvs").length > 1 ? without(message, "prev_kvs") : message,
-  "the answer of a nested transaction lacks its header": (what, message) => {
+  "the response of a nested transaction lacks its header": (what, message) => {
     if (what !== "Txn") return message;
     const responses = list(message, "responses").map((response) =>
       "response_txn" in response
@@ -57,7 +57,7 @@ const PLANTED: Readonly<Record<string, Tamper>> = {
     );
     return { ...message, responses };
   },
-  "a watcher gets the previous pair of a deletion only": (what, message) =>
+  "put events omit prev_kv": (what, message) =>
     what === "Watch"
       ? {
           ...message,
@@ -66,11 +66,11 @@ const PLANTED: Readonly<Record<string, Tamper>> = {
           ),
         }
       : message,
-  "a watcher's cancellation does not say what was compacted": (what, message) =>
+  "a watcher's cancellation omits compact_revision": (what, message) =>
     what === "Watch" ? without(message, "compact_revision") : message,
 };
 
-test("every planted mistake is found, and made smaller", { skip }, async (t) => {
+test("the differential tester detects and shrinks every injected bug", { skip }, async (t) => {
   let tamper: Tamper = (_, message) => message;
   const pairOptions = {
     left: "etcd",
@@ -91,7 +91,7 @@ test("every planted mistake is found, and made smaller", { skip }, async (t) => 
   });
 });
 
-test("a sequence is shrunk to what the difference needs", async () => {
+test("shrink removes the operations and fields that are not needed to reproduce a difference", async () => {
   const needed: readonly Operation[] = [
     { kind: "call", rpc: "Put", request: { key: "a", value: "1" } },
     { kind: "call", rpc: "Range", request: { key: "a", limit: 1 } },

@@ -169,7 +169,7 @@ class UserRun {
       this.#isEnabled = false;
     }
     if (OWN_ANSWERS.has(call.rpc) && isDone && right["failure"] === undefined) return undefined;
-    const difference = this.#compare({ at, what: "answer", left, right });
+    const difference = this.#compare({ at, what: "response", left, right });
     if (difference === undefined || isOneOfTwoMistakes(call, [left, right])) return undefined;
     return (await this.#isMistakeOfStranger(difference, token)) ? undefined : difference;
   }
@@ -225,7 +225,7 @@ class UserRun {
       const refusal = await this.#judge.refusalOfWatch(watcher.request, watcher.token);
       if (refusal === undefined) continue;
       const failure = refusalIn(await this.#endOf(watcher.right));
-      const difference = this.#compare({ at, what: "end of a watcher", left: refusal, right: { failure } });
+      const difference = this.#compare({ at, what: "watcher cancellation", left: refusal, right: { failure } });
       if (difference !== undefined) return difference;
       watcher.left.close();
       watcher.right.close();
