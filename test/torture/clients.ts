@@ -1,5 +1,5 @@
-// Clients under fire: each sends one operation after another and writes down what it did and saw. Values are unique, so
-// that the store's own history tells of every write whether it took effect.
+// The torture test's single-key clients. Each sends one operation at a time and records the result. Every written value
+// is unique, so the store's history shows whether each write took effect.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { KeyValueInput, KeyValueOutput, Operation } from "../../src/lab/checker/index.ts";
@@ -9,9 +9,7 @@ import type { AcknowledgedWrite } from "./outages.ts";
 
 export type RecordedOperation = Operation<KeyValueInput, KeyValueOutput>;
 
-/**
- * A deletion is a transaction that also puts this key, by which its revision is found: it holds the deletion's number.
- */
+/** Each deletion also puts a unique value under this prefix in the same transaction, which identifies its revision. */
 export const MARKER_PREFIX = "deletion/";
 export const KEY_PREFIX = "key/";
 
@@ -19,20 +17,20 @@ export interface LoadOptions {
   readonly clients: number;
   readonly keys: number;
   readonly addresses: Addresses;
-  /** One stream of randomness for each client. */
+  /** Returns a separate random number generator for each client. */
   readonly prngOf: (client: number) => Prng;
-  /** How long a client waits for an answer. */
+  /** How long a client waits for a response. */
   readonly timeoutMs: number;
 }
 
 const LIBRARY_BY_TURN: readonly Library[] = ["thin", "typed", "thin", "etcd3"];
 const PAUSE_AFTER_FAILURE_MS = 20;
 
-/** The clients, their history, and when writes were acknowledged. */
+/** Runs the clients, and records their operations and the times at which writes were acknowledged. */
 export class Load {
   readonly history: RecordedOperation[] = [];
   readonly acknowledged: AcknowledgedWrite[] = [];
-  /** The text by which a write is found in the store's history: its value, or its deletion's marker. */
+  /** The unique value that identifies each write in the store's history. For a deletion, this is the marker's value. */
   readonly marks = new Map<RecordedOperation, string>();
   readonly #options: LoadOptions;
   readonly #running: Promise<void>[] = [];
@@ -55,7 +53,7 @@ export class Load {
     for (let client = 0; client < this.#options.clients; client++) this.#running.push(this.#client(client));
   }
 
-  /** Lets every client finish what it has begun. */
+  /** Stops the clients after their current operations. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#running);
@@ -89,7 +87,7 @@ export class Load {
 
   #record({ process, request, invokedAt, response, mark }: Performed): void {
     const at = performance.now();
-    if (response === undefined && request.kind === "get") return; // it changed nothing and saw nothing
+    if (response === undefined && request.kind === "get") return; // a failed read does not affect linearizability
     if (response !== undefined) this.#servedAt.set(process, invokedAt);
     const input = inputOf(request, response);
     const returned = response && { at, output: outputOf(request, response), revision: response.revision };
@@ -124,7 +122,7 @@ interface Choice {
   readonly mark: string;
 }
 
-/** A cas that is refused is a read: it returns what was there. */
+/** A failed compare-and-set is recorded as a read, because it returns the current value. */
 function inputOf(request: Request, response: Response | undefined): KeyValueInput {
   if (response?.found !== undefined) return { kind: "get", key: request.key };
   return request.kind === "delete" ? { kind: "delete", key: request.key } : request;

@@ -1,4 +1,4 @@
-// Compacts the history again and again, as far as the watchers that must not miss anything have come.
+// Repeatedly compacts the store, but never past the watchers that must receive every event.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import { callRpc } from "../support/wire/rpcs.ts";
@@ -14,7 +14,7 @@ export interface CompactorOptions {
 
 const PAUSE_MS = 400;
 
-/** One client that compacts. */
+/** A background client that sends Compact requests. */
 export class Compactor {
   readonly #options: CompactorOptions;
   #running: Promise<void> = Promise.resolve();
@@ -26,7 +26,7 @@ export class Compactor {
     this.#options = options;
   }
 
-  /** The newest revision that it asked to compact; 0: none. The outcome may be unknown. */
+  /** The highest revision for which a compaction was requested, or 0. That request may not have succeeded. */
   get asked(): number {
     return this.#asked;
   }

@@ -1,30 +1,31 @@
-// A client's connection that goes from member to member.
+// A client connection that fails over between members in round-robin order.
 import { setTimeout as delay } from "node:timers/promises";
 import { Channel } from "../support/wire/channel.ts";
 
-/** Without it, a client would wait for minutes for a host whose packets are lost. */
+/** Without a connect timeout, a client would wait for minutes on a host that drops packets. */
 export const CONNECT = { timeoutMs: 1000 };
 
-/** At most one channel at a time, to one of the members. */
+/** Holds at most one open channel, to one of the members. */
 export class Connection {
   readonly #urls: readonly string[];
   #member: number;
   #channel: Channel | undefined;
   #count = 0;
 
-  /** Begins with the member at `member` in `urls`. */
+  /** Starts with the member at index `member` in `urls`. */
   constructor(urls: readonly string[], member: number) {
     this.#urls = urls;
     this.#member = member % urls.length;
   }
 
-  /** How many channels there have been. */
+  /** The number of channels that have been opened so far. */
   get count(): number {
     return this.#count;
   }
 
   /**
-   * The open channel; undefined after a short while when the member does not answer, the next member's turn comes then.
+   * Returns the open channel, connecting if necessary. If that fails, selects the next member and returns undefined
+   * after a short delay.
    */
   async channel(): Promise<Channel | undefined> {
     if (this.#channel?.isOpen === true) return this.#channel;
@@ -36,7 +37,7 @@ export class Connection {
     return this.#channel;
   }
 
-  /** Goes on to the next member. */
+  /** Closes the channel and selects the next member. */
   next(): void {
     this.close();
     this.#member = (this.#member + 1) % this.#urls.length;

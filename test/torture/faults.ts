@@ -1,5 +1,5 @@
-// The faults of a cluster under load: members are killed and started again, stopped for a while, cut off, replaced by
-// fresh ones, and told to defragment.
+// Injects faults into a cluster under load: kills and restarts, pauses, partitions, member replacements and
+// defragmentations.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { Cluster } from "../support/cluster/cluster.ts";
@@ -8,7 +8,7 @@ import { callRpc } from "../support/wire/rpcs.ts";
 import type { Fault } from "./outages.ts";
 import { replaceMember } from "./replace.ts";
 
-/** How often each fault was made. */
+/** How many faults of each kind were injected. */
 export interface FaultCounts {
   kills: number;
   leaderKills: number;
@@ -20,22 +20,22 @@ export interface FaultCounts {
 
 export interface FaultOptions {
   readonly prng: Prng;
-  /** Told of each fault as it begins. */
+  /** Called at the start of each fault. */
   readonly onFault: (fault: Fault, what: string) => void;
   /**
-   * Makes one network fault and heals it, if the members have hosts of their own. It takes the place of the proxies'
-   * partitions.
+   * Injects and heals one network fault. Set if each member has its own network namespace, in which case it replaces
+   * the proxy-based partitions.
    */
   readonly impairNetwork?: (() => Promise<void>) | undefined;
 }
 
-/** Makes faults until `kills` members were killed; then everything runs again. */
+/** Injects random faults until `kills` members have been killed, and then waits until all members are ready. */
 export async function makeFaults(
   cluster: Cluster,
   options: FaultOptions & { readonly kills: number },
 ): Promise<FaultCounts> {
   const faults = new Faults(cluster, options);
-  // Whatever the seed, each run has these.
+  // Every run includes a replacement and a defragmentation, regardless of the seed.
   await faults.replace();
   await faults.defragment();
   while (faults.counts.kills < options.kills) await faults.next();
@@ -43,7 +43,7 @@ export async function makeFaults(
   return faults.counts;
 }
 
-/** Makes `count` faults of the network, and no others. */
+/** Injects `count` network faults and no other faults. */
 export async function makeNetworkFaults(
   cluster: Cluster,
   options: FaultOptions & { readonly count: number },
@@ -54,7 +54,7 @@ export async function makeNetworkFaults(
   return faults.counts;
 }
 
-/** Makes faults for so long; then everything runs again. */
+/** Injects random faults for `durationMs`, and then waits until all members are ready. */
 export async function makeFaultsFor(
   cluster: Cluster,
   options: FaultOptions & { readonly durationMs: number },
@@ -106,7 +106,7 @@ class Faults {
     await this.#allReady();
   }
 
-  /** Replaces a member by a fresh one. */
+  /** Replaces a random member with a new, empty member. */
   async replace(): Promise<void> {
     await this.#allReady();
     const index = this.#any();
@@ -115,13 +115,13 @@ class Faults {
     await replaceMember(this.#cluster, index);
   }
 
-  /** One member rewrites its store while it serves requests. */
+  /** Defragments a random member while it serves requests. */
   async defragment(): Promise<void> {
     const index = this.#any();
     this.counts.defragmentations++;
     this.#tell("defragment", `defragment ${this.#names([index])}`);
     const channel = await Channel.connect(this.#cluster.member(index).clientUrl).catch(() => undefined);
-    if (channel === undefined) return; // it may be on its way up
+    if (channel === undefined) return; // the member may still be starting
     await callRpc(channel, "Defragment", {}, { timeoutMs: 5000 });
     channel.close();
   }
@@ -144,7 +144,7 @@ class Faults {
       this.#cluster.member(index).start();
       await this.#between(0, 200);
     }
-    // The next fault may come before they serve again, but as a rule the cluster shall do some work in between.
+    // Usually wait for the members, so that the cluster makes progress. Otherwise, the next fault interrupts recovery.
     if (this.#prng.chance(0.7)) await Promise.all(members.map((index) => this.#cluster.member(index).ready()));
   }
 
@@ -178,7 +178,7 @@ class Faults {
     await Promise.all(this.#cluster.members.map((member) => member.ready()));
   }
 
-  /** The leader if one is found at once. */
+  /** Returns the leader's index, or undefined if no leader is found within 500 ms. */
   #leader(): Promise<number | undefined> {
     return this.#cluster.leader({ timeoutMs: 500 }).catch(() => undefined);
   }

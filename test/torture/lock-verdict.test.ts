@@ -1,4 +1,4 @@
-// Mistakes planted into what lock clients and watchers saw are told of.
+// Tests that the lease and lock checkers detect violations in hand-built histories.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";

@@ -1,13 +1,13 @@
-// The verdict on leases and the lock: no key vanished before its lease could have expired, and each guarded write came
-// from the lock's holder.
+// Checks leases and the lock: no key may be deleted before its lease expires, and every guarded write must come from
+// the lock's holder.
 
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { earlyDeletions, writesWithoutLock } from "../../src/lab/full/judges/leases.ts";
 import { GUARDED_KEY, type LeaseRecord, LOCK_PREFIX } from "./locks.ts";
 
 /**
- * A lease lives for its TTL, counted from when the newest renewal that was answered was sent: the server renewed it
- * later than that, and a new leader restarts its TTL.
+ * Reports leases that expired too early. A lease must last for its TTL from the time at which the last acknowledged
+ * renewal was sent, because the server renewed it after that time, and a new leader only restarts the TTL.
  */
 export function earlyExpiries(
   leases: readonly LeaseRecord[],
@@ -19,7 +19,7 @@ export function earlyExpiries(
   return earlyDeletions(keys, log, seenAt);
 }
 
-/** Every write under the lock is its oldest key's, which is there at that revision. */
+/** Reports guarded writes whose author did not own the oldest key in the lock's queue at that revision. */
 export function wrongHolders(log: readonly SeenEvent[]): readonly string[] {
   return writesWithoutLock(log, { queuePrefix: LOCK_PREFIX, guardedKey: GUARDED_KEY });
 }

@@ -1,6 +1,6 @@
-// Clients with leases and a lock: each takes a lease, puts a key into the queue of the lock with it, keeps the lease
-// alive, writes under the lock when its key is the oldest, and at last gives the lease back or, as if it had died,
-// forgets it.
+// The torture test's lock clients. Each grants a lease, adds a leased key to the lock's queue, and keeps the lease
+// alive. While its key is the oldest, it writes under the lock. Finally, it either revokes the lease or abandons it to
+// simulate a crash.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { Channel } from "../support/wire/channel.ts";
@@ -9,18 +9,18 @@ import { callRpc } from "../support/wire/rpcs.ts";
 import { Connection } from "./connection.ts";
 
 export const LOCK_PREFIX = "lock/";
-/** What is written under the lock; the value is the holder's key and its create revision, joined by "@". */
+/** The key that lock holders write. Its value is the holder's queue key and create revision, joined by "@". */
 export const GUARDED_KEY = "guarded";
 
-/** What a client knows of a lease that its key is on; times in ms. */
+/** A client's record of the lease on its queue key. Times are in ms. */
 export interface LeaseRecord {
   readonly key: string;
   readonly ttlMs: number;
-  /** When the newest renewal (or the grant) that was answered was sent. */
+  /** When the last acknowledged renewal, or the grant, was sent. */
   renewedAt: number;
-  /** The client asked to have it revoked: the key may vanish at any time. */
+  /** Whether the client tried to revoke the lease, after which the key may be deleted at any time. */
   isGivenBack: boolean;
-  /** When the server first answered that there is no such lease. */
+  /** When the server first reported that the lease does not exist. */
   expiredAt: number | undefined;
 }
 
@@ -29,11 +29,11 @@ export interface LockOptions {
   readonly urls: readonly string[];
   readonly prngOf: (client: number) => Prng;
   readonly timeoutMs: number;
-  /** What the leases ask for. */
+  /** The TTL to request for each lease. */
   readonly ttlSeconds: number;
 }
 
-/** The clients and the leases that they had. */
+/** Runs the lock clients and records their leases. */
 export class LockLoad {
   readonly leases: LeaseRecord[] = [];
   readonly #options: LockOptions;
@@ -49,7 +49,7 @@ export class LockLoad {
     for (let client = 0; client < this.#options.clients; client++) this.#running.push(this.#client(client));
   }
 
-  /** All leases that are still alive are forgotten. */
+  /** Stops the clients. Their remaining leases are left to expire. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#running);
@@ -68,10 +68,7 @@ export class LockLoad {
     connection.close();
   }
 
-  /**
-   * A lease with a key in the queue. If the outcome of the key's put is unknown, the lease is abandoned, and expires
-   * with the key.
-   */
+  /** Grants a lease and adds a key to the queue. If the put fails, returns undefined and leaves the lease to expire. */
   async #take(channel: Channel): Promise<Taken | undefined> {
     const { timeoutMs, ttlSeconds } = this.#options;
     const sentAt = performance.now();
@@ -105,7 +102,7 @@ export class LockLoad {
     if (channel !== undefined) await callRpc(channel, "LeaseRevoke", { ID: id }, { timeoutMs });
   }
 
-  /** Whether there was an answer. */
+  /** Renews the lease, and returns whether the server responded. */
   async #renew(channel: Channel, id: Integer, record: LeaseRecord): Promise<boolean> {
     const sentAt = performance.now();
     const answer = await callRpc(channel, "LeaseKeepAlive", { ID: id }, { timeoutMs: this.#options.timeoutMs });
@@ -123,8 +120,8 @@ interface Taken {
 }
 
 /**
- * Writes under the lock when the key is the oldest in the queue, on condition that it is there still; whether it was
- * served.
+ * If `key` is the oldest in the queue, writes the guarded key in a transaction that checks that `key` still exists.
+ * Returns false if a request failed.
  */
 async function writeIfOldest(
   channel: Channel,

@@ -1,11 +1,11 @@
-// Outages: from the fault to the first acknowledgement of what was sent after it.
+// Tests how the torture test measures write outages.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { outagesByKind, timeWithoutService } from "./outages.ts";
 
 test("an outage ends with the first acknowledged write that was sent after the fault", () => {
   const writes = [
-    { sentAt: 5, at: 12 }, // was on its way at 10
+    { sentAt: 5, at: 12 }, // in flight when the first fault starts
     { sentAt: 11, at: 60 },
     { sentAt: 20, at: 40 },
     { sentAt: 100, at: 103 },

@@ -1,7 +1,7 @@
 // The write outage of each fault: from the fault to the first acknowledgement of a write that was sent after it.
 import { quantile } from "../../src/base/index.ts";
 
-/** A fault of a kind, when it began, in ms. */
+/** A fault's kind and its start time in ms. */
 export interface Fault {
   readonly kind: string;
   readonly at: number;
@@ -23,9 +23,9 @@ export interface Outages {
 }
 
 /**
- * The outages by kind of fault, the kinds in the order of their first fault. A write that was on its way when the fault
- * came does not end an outage: the old leader may have answered it. A fault after which nothing was acknowledged any
- * more counts as infinite.
+ * Returns outage statistics for each kind of fault, in order of first occurrence. A write that was in flight when the
+ * fault started does not end the outage, because the old leader may have acknowledged it. If no later write is
+ * acknowledged, the outage is infinite.
  */
 export function outagesByKind(faults: readonly Fault[], writes: readonly AcknowledgedWrite[]): readonly Outages[] {
   const sorted = writes.toSorted((left, right) => left.at - right.at);
@@ -52,10 +52,13 @@ export interface Period {
   readonly to: number;
 }
 
-/** A longer time without an acknowledgement counts as time without service. */
+/** A gap between acknowledgements that is longer than this counts as downtime. */
 export const GAP_MS_MAX = 300;
 
-/** The part of a period that lies in long gaps between acknowledgements, in ms. The last gap lasts until `now`. */
+/**
+ * Returns the total length, in ms, of the long gaps between acknowledgements within `period`. The last gap ends at
+ * `now`.
+ */
 export function timeWithoutService(writes: readonly AcknowledgedWrite[], period: Period, now: number): number {
   const times = writes.map(({ at }) => at).sort((left, right) => left - right);
   let total = 0;

@@ -1,4 +1,4 @@
-// The end of a run: the stores are read, the watchers are waited for, and all verdicts are put together.
+// The final checks of a torture run: reads every member's store, waits for the watchers, and runs all checkers.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../support/cluster/cluster.ts";
 import { Channel } from "../support/wire/channel.ts";
@@ -13,7 +13,7 @@ import type { Workload } from "./workload.ts";
 const CATCH_UP_MS = 20_000;
 const EXPIRY_MS = 30_000;
 
-/** Everything that is wrong after a run whose clients have stopped. */
+/** Returns all violations of a run. The clients must already have stopped. */
 export async function verdictOf(cluster: Cluster, workload: Workload): Promise<readonly string[]> {
   const { load, locks, pairs, compactor, watchers, nappers } = workload;
   const forgotten = await leasesThatStay(cluster);
@@ -36,7 +36,7 @@ export async function verdictOf(cluster: Cluster, workload: Workload): Promise<r
   ];
 }
 
-/** All leases are forgotten by now: their keys vanish at last. */
+/** Waits for the abandoned leases to expire, and reports any lock keys that remain. */
 async function leasesThatStay(cluster: Cluster): Promise<readonly string[]> {
   const deadline = performance.now() + EXPIRY_MS;
   for (;;) {
@@ -68,7 +68,7 @@ interface Contents {
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** All keys of a member, linearizably read. */
+/** Reads all keys from a member with a linearizable read. */
 async function contentsOf(url: string): Promise<Contents> {
   const channel = await Channel.connect(url);
   const answer = await callRpc(channel, "Range", { key: "\0", range_end: "\0" });

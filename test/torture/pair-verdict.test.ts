@@ -1,4 +1,4 @@
-// Mistakes planted into transactions over several keys and into reads are told of.
+// Tests that the checker for multi-key transactions and reads detects violations in hand-built histories.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";

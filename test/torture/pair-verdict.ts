@@ -1,9 +1,9 @@
-// Transactions over several keys and reads of all of them, put to the test against the store's history.
+// Checks multi-key transactions and range reads against the store's history.
 
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { type Answered, type Contents, PAIR_PREFIX, type Transaction } from "./pairs.ts";
 
-/** Everything that is wrong, at most ten lines. */
+/** Returns up to ten violations. */
 export function pairViolations(
   answered: readonly Answered[],
   sent: ReadonlyMap<string, Transaction["changes"]>,
@@ -16,8 +16,8 @@ export function pairViolations(
 }
 
 /**
- * A transaction whose mark is in the history is there as a whole, and once. Deletions of what was absent leave no
- * event.
+ * Checks atomicity: all puts of a transaction must appear exactly once and in one revision, or not at all. Deletions
+ * are not checked here, because deleting an absent key creates no event.
  */
 function torn(sent: ReadonlyMap<string, Transaction["changes"]>, log: readonly SeenEvent[]): readonly string[] {
   const puts = new Map<string, SeenEvent[]>();
@@ -33,7 +33,7 @@ function torn(sent: ReadonlyMap<string, Transaction["changes"]>, log: readonly S
   });
 }
 
-/** Every answer is what the store was at the revision that it names: a past state for a serializable read. */
+/** Checks that every response matches the store's state at the response's revision. */
 function wrongAnswers(answered: readonly Answered[], log: readonly SeenEvent[]): readonly string[] {
   const found: string[] = [];
   const state = new Map<string, string>();
@@ -63,7 +63,7 @@ function wrongAnswers(answered: readonly Answered[], log: readonly SeenEvent[]):
   return found;
 }
 
-/** At one revision, the transaction that made it comes before what saw it. */
+/** Within a revision, sorts the transaction that created the revision before the operations that observed it. */
 function rank({ operation }: Answered): number {
   return operation.kind === "transaction" && operation.succeeded ? 0 : 1;
 }
@@ -72,7 +72,7 @@ function sameContents(left: Contents, right: Contents): boolean {
   return left.size === right.size && [...left].every(([key, value]) => right.get(key) === value);
 }
 
-/** What was sent after an answer is not answered from before it; serializable reads may be. */
+/** Checks real-time order: a request must see every revision returned before it was sent, unless it is serializable. */
 function outOfTime(answered: readonly Answered[]): readonly string[] {
   const strict = answered.filter(({ operation }) => operation.kind !== "serializable");
   const byEnd = strict.toSorted((left, right) => left.at - right.at);
@@ -89,7 +89,7 @@ function outOfTime(answered: readonly Answered[]): readonly string[] {
     });
 }
 
-/** On one connection no revision goes back. */
+/** Checks that revisions never decrease on a single connection. */
 function goneBack(answered: readonly Answered[]): readonly string[] {
   const newest = new Map<string, number>();
   return answered.flatMap(({ connection, revision, operation }) => {

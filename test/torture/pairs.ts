@@ -1,5 +1,5 @@
-// Clients of several keys at once: transactions that compare two keys and change both, and reads of all keys,
-// serializable ones too.
+// The torture test's multi-key clients. They run transactions that compare and change a pair of keys, and they read all
+// keys with linearizable and serializable reads.
 import type { Prng } from "../../src/base/index.ts";
 import type { Channel } from "../support/wire/channel.ts";
 import type { Message } from "../support/wire/messages.ts";
@@ -10,16 +10,16 @@ export const PAIR_PREFIX = "pair/";
 const PAIR_END = "pair0";
 const KEYS = 4;
 
-/** Values by key; a key that is not there has none. */
+/** The values of the existing keys. */
 export type Contents = ReadonlyMap<string, string>;
 
-/** A read of all keys: what was there at the revision that was answered. */
+/** The result of reading all keys. */
 export interface WholeRead {
   readonly kind: "read" | "serializable";
   readonly contents: Contents;
 }
 
-/** A transaction: if all of `expected` were so (undefined: absent), all of `changes` were made (undefined: deleted). */
+/** A transaction that applies `changes` if the keys match `expected`. Undefined values mean absent or deleted keys. */
 export interface Transaction {
   readonly kind: "transaction";
   readonly mark: string;
@@ -28,13 +28,13 @@ export interface Transaction {
   readonly succeeded: boolean;
 }
 
-/** An operation that was answered. Times in ms. */
+/** An operation that received a response. Times are in ms. */
 export interface Answered {
   readonly operation: WholeRead | Transaction;
   readonly revision: number;
   readonly sentAt: number;
   readonly at: number;
-  /** The connection it was made on: one client, one member. */
+  /** Identifies the connection between one client and one member. */
   readonly connection: string;
 }
 
@@ -45,10 +45,10 @@ export interface PairOptions {
   readonly timeoutMs: number;
 }
 
-/** The clients and what they were answered. */
+/** Runs the multi-key clients and records their responses. */
 export class PairLoad {
   readonly answered: Answered[] = [];
-  /** What each transaction that was sent would change, by its mark. */
+  /** The intended changes of every transaction that was sent, by the unique value (`mark`) that it writes. */
   readonly sent = new Map<string, Transaction["changes"]>();
   readonly #options: PairOptions;
   readonly #running: Promise<void>[] = [];

@@ -1,4 +1,4 @@
-// Replaces a member under load: removed, its directory wiped, added as a learner with a new id, started, promoted.
+// Replaces a member under load: removes it, wipes its directory, adds it again as a learner, starts it and promotes it.
 import { rmSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../support/cluster/cluster.ts";
@@ -32,7 +32,7 @@ export async function replaceMember(cluster: Cluster, index: number, { isLearner
   await member.ready();
 }
 
-/** Asks for a change until the list of members shows it: an answer that did not come tells nothing. */
+/** Repeats a membership change until the member list reflects it, because a failed request has an unknown outcome. */
 async function until<R extends Rpc>(
   url: string,
   isDone: (members: readonly Member[]) => boolean,

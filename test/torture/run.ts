@@ -1,4 +1,4 @@
-// One run: a cluster, clients and watchers that use it, faults; then the verdict.
+// Runs one torture test: starts a cluster with clients and watchers, injects faults, and then checks the results.
 import { cpSync, lstatSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -19,9 +19,11 @@ import { Workload } from "./workload.ts";
 export interface TortureOptions {
   readonly product: Product;
   readonly seed: number;
-  /** Faults of all kinds until so many members were killed; or so many faults of the network alone. */
+  /** When to stop: after `kills` kills in a mix of all faults, or after `networkFaults` network-only faults. */
   readonly until: { readonly kills: number } | { readonly networkFaults: number };
-  /** Each member has a host of its own. Otherwise they share loopback, and proxies cut their links. */
+  /**
+   * If true, each member has its own network namespace. Otherwise, members use loopback, and proxies partition them.
+   */
   readonly hosts?: boolean;
   readonly size?: number;
   readonly clients?: number;
@@ -42,33 +44,35 @@ export interface TortureResult {
   readonly leases: number;
   readonly compactions: number;
   readonly gaps: number;
-  /** How often a member installed a snapshot from the leader; 0 for a product whose log does not tell. */
+  /**
+   * The number of snapshots that members installed from the leader. Always 0 for etcd, which logs a different message.
+   */
   readonly storesTaken: number;
   readonly revisions: number;
   readonly watchStreams: number;
   readonly seconds: number;
   readonly outages: readonly Outages[];
-  /** The network faults, if the members had hosts of their own. */
+  /** The results of the network faults. Empty unless `hosts` is set. */
   readonly trials: readonly Trial[];
   readonly violations: readonly string[];
-  /** Where data and logs are, when something is wrong. */
+  /** The directory with the data and logs, which is kept only if there are violations. */
   readonly directory: string;
 }
 
-/** Few entries between snapshots, so that members that were away are brought up by one. */
+/** Frequent snapshots make members that were down catch up from a snapshot. */
 const FLAGS = ["--snapshot-count", "100"];
 const SIZE = 3;
 const NETWORK_FAULT_MS = { from: 500, to: 7000 };
 
 const tortureOnHub = hubJob(import.meta, tortureOnHosts);
 
-/** Tortures a cluster; the faults and operations follow from the seed, their timing does not. */
+/** Runs the torture test. The seed determines the faults and operations, but not their timing. */
 export function torture(options: TortureOptions, onProgress: OnProgress = () => {}): Promise<TortureResult> {
   if (options.hosts === true) return tortureOnHub({ ...options, keepIn: tmpdir() }, onProgress);
   return tortureOn(undefined, options, onProgress);
 }
 
-/** The hub's temporary files vanish with it. So the data and logs of a run that fails are copied into `keepIn`. */
+/** Runs on the hub, whose temporary files are deleted when it exits. After a failure, they are copied into `keepIn`. */
 async function tortureOnHosts(
   options: TortureOptions & { readonly keepIn: string },
   onProgress: OnProgress,
@@ -114,7 +118,7 @@ async function tortureOn(
       const unservedSince = (time: number): readonly string[] => workload.load.unservedSince(time);
       const trial = await runTrial(cluster, own, { fault, durationMs, unservedSince });
       trials.push(trial);
-      if (trial.violations.length > 0) await cluster.restart(); // the run goes on without stuck connections
+      if (trial.violations.length > 0) await cluster.restart(); // clear stuck connections before continuing
     };
     const common = { prng, onFault, impairNetwork: hosts && (() => impair(hosts)) };
     const faults = await ("kills" in until
@@ -152,7 +156,7 @@ async function tortureOn(
   }
 }
 
-/** The certificate of the callers is that of the user root. */
+/** Enables authentication. The clients' certificate identifies them as root. */
 async function turnOnAuthentication(cluster: Cluster): Promise<void> {
   const channel = await Channel.connect(cluster.member(0).clientUrl);
   const answers = [

@@ -1,11 +1,11 @@
-// A run in words.
+// Formats the report of a torture run.
 
 import { quantile } from "../../src/base/index.ts";
 import type { Trial } from "./network/trial.ts";
 import type { Outages } from "./outages.ts";
 import type { TortureOptions, TortureResult } from "./run.ts";
 
-/** The counts of a run, what is wrong, and how to repeat it. */
+/** Returns the statistics, and any violations together with a replay command. */
 export function summary(result: TortureResult, options: TortureOptions): string {
   const { faults } = result;
   const { product, seed, hosts } = options;

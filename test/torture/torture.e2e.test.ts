@@ -1,4 +1,4 @@
-// The short form of `npm run torture`: a few kills, and everything that was seen is checked.
+// Runs a short version of `npm run torture`, with few kills but all checks.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { torture } from "./run.ts";

@@ -1,12 +1,12 @@
-// Kills, stops and cuts off the members of a real cluster under load, and checks everything that clients and watchers
-// saw.
-// Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12]
-// [--size 3]
-//                                     [--secure] [--loopback] [--verbose]
-//        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
-//        node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
-//        node test/torture/torture.ts --endurance [--minutes 40] [--release DIR] [--seed 1]
-//        node test/torture/torture.ts --availability [--product keelson] [--only WORDS] [--small]
+// Kills, pauses and partitions the members of a real cluster under load, and checks everything that clients and
+// watchers observed. Usage:
+//
+//   node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12]
+//                                [--size 3] [--secure] [--loopback] [--verbose]
+//   node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
+//   node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
+//   node test/torture/torture.ts --endurance [--minutes 40] [--release DIR] [--seed 1]
+//   node test/torture/torture.ts --availability [--product keelson] [--only WORDS] [--small]
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
@@ -37,7 +37,7 @@ const COMPARISON_FLAGS = {
   only: { type: "string" },
 } as const;
 
-/** A year of 30 minutes has a quota of 15 MiB, so that the rate of writes doesn't depend on the duration. */
+/** The quota for --year scales with the duration (15 MiB for 30 minutes), so that the write rate stays the same. */
 const QUOTA_BYTES_PER_MINUTE = 512 * 1024;
 const QUOTA_BYTES_MIN = 1024 * 1024;
 const ENDURANCE_QUOTA_BYTES = 64 * 1024 * 1024;
@@ -149,7 +149,9 @@ async function runAvailabilityCases(): ReturnType<typeof compareProducts> {
   return { text: availabilitySummary(results, options), violations: results.flatMap(problemsOf) };
 }
 
-/** If not, says why, and exits if a flag needs them. */
+/**
+ * Returns whether members can have their own network namespaces. If not, prints why, and exits if `neededBy` is set.
+ */
 function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | undefined }): boolean {
   const reason = size < 2 ? "needs two members or more" : whyNoHosts();
   if (reason === undefined) return true;

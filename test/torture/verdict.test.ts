@@ -1,4 +1,4 @@
-// The verdict finds what it is there to find: each mistake planted into sound evidence is told of.
+// Tests that the torture test's checker detects each kind of violation when it is injected into a valid history.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { KeyValueInput, KeyValueOutput } from "../../src/lab/checker/index.ts";
@@ -19,7 +19,9 @@ function operation(
 
 const put = (revision: number, value: string): SeenEvent => ({ revision, type: "put", key, value });
 
-/** Two puts, one of them of unknown outcome that took effect, a swap, and reads. */
+/**
+ * A valid history: an acknowledged put, two puts with unknown outcomes (one applied), a compare-and-set and two reads.
+ */
 function evidence(): Evidence {
   const first = operation({ kind: "put", key, value: "v1" }, [0, 1], { revision: 2 });
   const unknown = operation({ kind: "put", key, value: "v2" }, [2, 9]);

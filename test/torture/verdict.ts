@@ -1,5 +1,5 @@
-// The verdict on clients and watchers: the history is linearizable, no acknowledged write is lost or applied twice, and
-// watchers miss nothing.
+// Checks the observations of clients and watchers: the history must be linearizable, no acknowledged write may be lost
+// or applied twice, and watchers must not miss events.
 import { checkHistory, keyValueModel } from "../../src/lab/checker/index.ts";
 import {
   eventsDifferFrom,
@@ -13,15 +13,15 @@ import type { Gap } from "./watchers.ts";
 
 export interface Evidence {
   readonly history: readonly RecordedOperation[];
-  /** By which text each write is found among the events. */
+  /** The unique value that identifies each write among the events. */
   readonly marks: ReadonlyMap<RecordedOperation, string>;
-  /** What each watcher was told, from the first revision to the last. */
+  /** The events that each watcher received, from the first revision to the last. */
   readonly watchers: readonly (readonly SeenEvent[])[];
-  /** The store at the end, as each member gives it: values by key. */
+  /** Each member's final keys and values. */
   readonly stores: readonly ReadonlyMap<string, string>[];
 }
 
-/** Everything that is wrong, one line each; none: all is well. */
+/** Returns a description of each violation. The list is empty if all checks pass. */
 export function violations(evidence: Evidence): readonly string[] {
   const log = [...evidence.watchers].sort((left, right) => right.length - left.length)[0] ?? [];
   return [
@@ -37,15 +37,15 @@ export function violations(evidence: Evidence): readonly string[] {
   ];
 }
 
-/** What a watcher saw that now and then fell behind the compacted revision. */
+/** The observations of a watcher that pauses, and therefore sometimes falls behind the compacted revision. */
 export interface Napper {
   readonly events: readonly SeenEvent[];
   readonly gaps: readonly Gap[];
 }
 
 /**
- * It may miss what it was told to be lost, up to the compacted revision, and nothing else. It is told so only when it
- * asked for what was compacted: `compacted` is the newest revision that any client asked to compact.
+ * Checks that a lagging watcher missed only the revisions that the server reported as compacted, and that each such
+ * report was justified. `compacted` is the highest revision for which any client requested a compaction.
  */
 export function laggingWatcherViolations(
   { events, gaps }: Napper,
@@ -63,7 +63,9 @@ export function laggingWatcherViolations(
   ].slice(0, 5);
 }
 
-/** Every acknowledged write is in the history at just the revision that was answered, and no write is there twice. */
+/**
+ * Checks that every acknowledged write is in the history at its acknowledged revision, and that no write appears twice.
+ */
 function lostOrTwice({ marks }: Evidence, log: readonly SeenEvent[]): readonly string[] {
   const found: string[] = [];
   const revisions = revisionsByMark(log);
@@ -101,7 +103,7 @@ function notLinearizable({ history, marks }: Evidence, log: readonly SeenEvent[]
   const result = checkHistory({
     model: keyValueModel({ absent: null }),
     history,
-    // Where a write of unknown outcome took effect, if it did, the store's history tells; it is checked, not believed.
+    // The store's history gives the revision of a write with an unknown outcome. The checker verifies this hint.
     placeOf: (operation) => operation.returned?.revision ?? revisions.get(marks.get(operation) ?? "")?.[0],
   });
   if (result.verdict === "linearizable") return [];

@@ -1,5 +1,5 @@
-// Watchers under fire: each follows everything from the first revision on, from one member after the other, and keeps
-// what it was told.
+// The torture test's watchers. Each watches all keys from the first revision, fails over between members, and records
+// every event.
 import { setTimeout as delay } from "node:timers/promises";
 import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { Channel } from "../support/wire/channel.ts";
@@ -8,24 +8,21 @@ import { decode, encode } from "../support/wire/protobuf.ts";
 import { WATCH_PATH } from "../support/wire/rpcs.ts";
 import { CONNECT } from "./connection.ts";
 
-/**
- * A watcher that fell behind was told that everything before revision `to` may be lost to it; it was to go on from
- * `from`.
- */
+/** Revisions that a watcher skipped: it tried to resume at `from`, but the store was compacted at `to`. */
 export interface Gap {
   readonly from: number;
   readonly to: number;
 }
 
-/** A stream that is silent for so long is given up: its member may be stopped or cut off. */
+/** A stream is abandoned after this much silence, because its member may be paused or partitioned. */
 const SILENCE_MS = 4000;
-/** So long does one that naps watch before it does. */
+/** How long a deliberately lagging watcher stays connected between its pauses. */
 const AWAKE_MS = 1000;
 
-/** A watcher that begins again, at the next revision, whenever its stream ends. */
+/** A watcher that resumes at the next revision whenever its stream ends. */
 export class Watcher {
   readonly events: SeenEvent[] = [];
-  /** When it was told first of each revision, in ms. */
+  /** When each revision was first received, in ms. */
   readonly seenAt = new Map<number, number>();
   readonly gaps: Gap[] = [];
   readonly #urls: readonly string[];
@@ -39,8 +36,8 @@ export class Watcher {
   #next = 2;
 
   /**
-   * Begins with the member at `member` in `urls`. With `nap` it now and then does not watch, for so many ms, and does
-   * not mind that the history is compacted in the meantime.
+   * Starts with the member at index `member` in `urls`. If `nextPauseMs` is given, the watcher regularly disconnects
+   * for that long, so that it can fall behind a compaction.
    */
   constructor(urls: readonly string[], member: number, nap?: () => number) {
     this.#urls = urls;
@@ -48,12 +45,12 @@ export class Watcher {
     this.#member = member % urls.length;
   }
 
-  /** How many streams it took. */
+  /** The number of streams that the watcher has opened. */
   get streams(): number {
     return this.#streams;
   }
 
-  /** The newest revision that it was told of; 1 at first, which has no events. */
+  /** The revision of the last received event. Initially 1, which has no events. */
   get revision(): number {
     return this.events.at(-1)?.revision ?? 1;
   }
@@ -62,12 +59,12 @@ export class Watcher {
     this.#ended = this.#run();
   }
 
-  /** Waits until it was told of `revision`, and stops; false when that does not happen in time. */
+  /** Waits until the watcher has received `revision`, and stops it. Returns false on timeout. */
   async stopAt(revision: number, timeoutMs: number): Promise<boolean> {
     const deadline = performance.now() + timeoutMs;
     this.#isAwake = true;
     while (this.revision < revision && performance.now() < deadline) await delay(20);
-    await delay(100); // what should not come would come now
+    await delay(100); // give unexpected extra events time to arrive
     this.#stopped = true;
     await this.#ended;
     return this.revision >= revision;
@@ -111,7 +108,7 @@ export class Watcher {
       if (now - this.#heardAt >= SILENCE_MS) break;
       await delay(20);
     }
-    hasEnded = true; // what still comes on this stream comes on the next
+    hasEnded = true; // ignore late events, because the next stream delivers them again
     stream.cancel();
   }
 
@@ -121,7 +118,7 @@ export class Watcher {
     if (!this.seenAt.has(event.revision)) this.seenAt.set(event.revision, performance.now());
   }
 
-  /** Goes on after the compacted revision: etcd 3.4 has lost the deletions of that one. */
+  /** Records a gap and resumes after the compacted revision, because etcd 3.4 drops that revision's deletions. */
   #noteGap(compacted: number): void {
     if (compacted === 0) return;
     this.gaps.push({ from: this.#next, to: compacted });

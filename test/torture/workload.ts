@@ -1,4 +1,4 @@
-// All clients of the cluster under torture.
+// Combines all clients of the torture test.
 import { Prng } from "../../src/base/index.ts";
 import type { Addresses } from "./callers/libraries.ts";
 import { Load } from "./clients.ts";
@@ -20,7 +20,9 @@ export interface WorkloadOptions {
   readonly keys: number;
 }
 
-/** Clients, watchers, and a compactor that waits for the watchers but not for those that nap. */
+/**
+ * The clients, the watchers and a compactor. The compactor waits for all watchers except the deliberately lagging ones.
+ */
 export class Workload {
   readonly load: Load;
   readonly locks: LockLoad;
@@ -53,7 +55,7 @@ export class Workload {
       one.start();
   }
 
-  /** Clients finish what they have begun; the watchers go on. */
+  /** Stops the clients after their current operations. The watchers keep running. */
   async stop(): Promise<void> {
     await Promise.all([this.load, this.locks, this.pairs, this.compactor].map((one) => one.stop()));
   }

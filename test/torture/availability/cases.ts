@@ -9,7 +9,9 @@ type Mode = "manual" | "auto" | "passwords";
 interface Row {
   readonly name: string;
   readonly play: (scene: Scene) => Promise<void>;
-  /** The roles of the affected member in a cluster without `auto`, and in one with it. Each is a case. */
+  /**
+   * The roles of the affected member, without and with `--initial-cluster-state=auto`. Each role is a separate case.
+   */
   readonly manual?: readonly Role[];
   readonly auto?: readonly Role[];
   /** The same for a cluster without `auto` in which every client logs in with a password. */

@@ -95,7 +95,9 @@ export class Scene {
     await this.replace();
   }
 
-  /** Adds no learner, because etcdctl 3.4 fails at one with both products. */
+  /**
+   * Replaces the member without a learner phase, because etcdctl 3.4 fails when it reaches a learner of either product.
+   */
   replace(): Promise<void> {
     return replaceMember(this.cluster, this.index, { isLearner: false });
   }

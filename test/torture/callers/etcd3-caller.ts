@@ -1,10 +1,10 @@
-// A caller on npm's etcd3, which sends each call to a random member.
+// Implements Caller with npm's etcd3 package, which sends each call to a random member.
 import { Etcd3, type IOptions, type IRangeResponse } from "etcd3";
 import type { CallerCertificates } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions, Request, Response } from "./caller.ts";
 
 /**
- * By default, grpc-js never leaves a silent connection, keeps a name's address for 30 s, and shares connections between
+ * By default, grpc-js never closes a silent connection, caches DNS results for 30 s, and shares connections between
  * clients.
  */
 const GRPC_OPTIONS = {

@@ -1,4 +1,5 @@
-// The client libraries that call a cluster under torture.
+// The client libraries that the torture test uses: a minimal gRPC client ("thin"), Keelson's client ("typed") and
+// etcd3.
 import { certificatesFor } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions } from "./caller.ts";
 import { Etcd3Caller } from "./etcd3-caller.ts";
@@ -9,10 +10,10 @@ export type Library = "thin" | "typed" | "etcd3";
 
 /** The client URLs of all members. */
 export interface Addresses {
-  /** With addresses that never change, for the thin client. */
+  /** URLs with fixed IP addresses, for the thin client. */
   readonly urls: readonly string[];
   /**
-   * With host names, for the other libraries. grpc-js would send an IP address as the TLS server name, which Node
+   * URLs with host names, for the other libraries. grpc-js would send an IP address as the TLS server name, which Node
    * deprecates.
    */
   readonly endpoints: readonly string[];

@@ -1,4 +1,4 @@
-// A caller on the tests' own gRPC client, which retries nothing. After a failure it goes on to the next member.
+// Implements Caller with the tests' minimal gRPC client. It never retries, and switches members after a failure.
 import type { Channel } from "../../support/wire/channel.ts";
 import type { Message } from "../../support/wire/messages.ts";
 import { callRpc } from "../../support/wire/rpcs.ts";

@@ -1,4 +1,4 @@
-// A caller on the typed client, with its default settings.
+// Implements Caller with Keelson's client and its default settings.
 import { Client, compare, op, RpcError } from "../../../src/client/index.ts";
 import type { CallerCertificates } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions, Request, Response } from "./caller.ts";

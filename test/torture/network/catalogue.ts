@@ -20,14 +20,14 @@ export interface Scene {
 export interface NetworkFault {
   readonly name: string;
   begin(network: Impairments, scene: Scene): Promise<unknown>;
-  /** It takes effect only while large values are written. */
+  /** True if the fault has an effect only while large values are being written. */
   readonly needsLargeWrites?: boolean;
   /** No member reaches another, so no write may be acknowledged. */
   readonly stopsWrites?: boolean;
 }
 
 const NARROW_MEGABITS = 8;
-/** As in a tunnel whose "fragmentation needed" messages are filtered. */
+/** Simulates a tunnel with a small MTU whose ICMP "fragmentation needed" messages are filtered. */
 const TOO_LARGE = "ip length > 1400";
 
 export const FAMILIES = {
@@ -128,7 +128,7 @@ export const FAMILIES = {
 
 export const NETWORK_FAULTS: readonly NetworkFault[] = Object.values(FAMILIES).flat();
 
-/** Endless rounds in random order, each with one fault of every family. The faults of a family take turns. */
+/** Yields faults forever. Each round has one fault from every family, in random order, and rotates within families. */
 export function* drawFaults(prng: Prng): Generator<NetworkFault, never> {
   const families = Object.values(FAMILIES).map((faults) => prng.shuffle<NetworkFault>([...faults]));
   for (let round = 0; ; round++) yield* prng.shuffle(families.flatMap((faults) => faults[round % faults.length] ?? []));

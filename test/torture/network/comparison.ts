@@ -26,11 +26,11 @@ interface RoundOptions extends Pick<ComparisonOptions, "seed" | "only"> {
 
 type Trials = Readonly<Record<Product, readonly Trial[]>>;
 
-/** The control: it shows how much of the figures is the machine's load. */
+/** A control case, which shows how much of the measured downtime is caused by load on the machine. */
 const NO_FAULT: NetworkFault = { name: "no fault", begin: () => Promise.resolve() };
 /**
- * Longer than the 5 s after which Keelson gives up a connection. It varies, so that healing meets timers in every
- * phase.
+ * Longer than the 5 s after which Keelson closes a silent connection. The duration varies, so that healing is not
+ * aligned with any retry timer.
  */
 const DURATION_MS = { from: 7000, to: 9000 };
 const LIMIT_MS = 20_000;
@@ -46,8 +46,8 @@ export function faultsNamed(part: string): readonly NetworkFault[] {
 }
 
 /**
- * Returns the table in Markdown, with the conditions of the run and the violations of both products; and those of
- * Keelson alone.
+ * Runs the comparison. `text` is a Markdown report with the run's conditions, the results and both products'
+ * violations. `violations` lists only Keelson's violations.
  */
 export async function compareProducts(
   options: ComparisonOptions,
@@ -84,7 +84,7 @@ export async function compareProducts(
   return { text: text.trimEnd(), violations: violationsOf("keelson") };
 }
 
-/** One cluster with mTLS meets each fault once. */
+/** Injects each fault once into a cluster with mTLS. */
 async function runRound(options: RoundOptions, onProgress: (line: string) => void): Promise<readonly Trial[]> {
   const { product, round, seed, only } = options;
   await using hosts = await Hosts.create(3);
@@ -99,7 +99,7 @@ async function runRound(options: RoundOptions, onProgress: (line: string) => voi
         VIEWS.map((view) => seconds(trial.downtime[phase][view])).join(" "),
       );
       onProgress(`round ${round}, ${product}, ${fault.name}: during ${during}, after ${after}, ${trial.hits} hits`);
-      if (trial.violations.length > 0) await cluster.restart(); // the next fault must not meet stuck connections
+      if (trial.violations.length > 0) await cluster.restart(); // clear stuck connections before the next fault
     }
   } finally {
     await cluster.stop();

@@ -1,7 +1,8 @@
-// Hosts for the members of a cluster, around the hub on which this process runs the clients and the name server.
+// Creates a virtual host (a network namespace) for each member. The hosts are connected to a central host, the hub, on
+// which this process runs the clients and the DNS server.
 //
-// A host has two addresses. The one in 10.0.0.0/24 never changes: the checks call the member there, without a lookup.
-// Its name resolves to the one in 10.0.1.0/24, which can change: peers and client libraries use the name.
+// Each host has two addresses. The address in 10.0.0.0/24 never changes, and the checks use it without a DNS lookup.
+// The host's name resolves to the address in 10.0.1.0/24, which can change. Peers and client libraries use the name.
 import type { MemberHost } from "../../support/cluster/cluster.ts";
 import { type Machine, Network } from "../../support/cluster/machines.ts";
 import { NameServer, nameRecord, type Zone } from "../../support/name-server.ts";
@@ -32,7 +33,7 @@ export class Hosts implements AsyncDisposable {
     this.#publish();
   }
 
-  /** Only in a program that `spawnOnHub` started. */
+  /** May be called only in a process that was started by `spawnOnHub`. */
   static async create(size: number): Promise<Hosts> {
     const { network, hub } = Network.fromHub();
     await hub.run(`ip address add 10.0.0.${HUB}/24 dev hub`);
@@ -93,8 +94,8 @@ async function setUp(machine: Machine, number: number, device: string): Promise<
     ip address add ${namedAddress}/24 dev ${device}
     echo 'nameserver 10.0.0.${HUB}' >/etc/resolv.conf
     echo 'hosts: files dns' >/etc/nsswitch.conf`);
-  // Linux shares the processors among sessions (autogroup). In its own, a member doesn't compete with the clients for
-  // their share.
+  // Linux divides CPU time between sessions (autogroup). A separate session keeps the member from competing with the
+  // clients for one share.
   const prefix = [...machine.prefix, "setsid"];
   return { machine, prefix, name: `m${number}.test`, address: `10.0.0.${number}`, namedAddress };
 }

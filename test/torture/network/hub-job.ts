@@ -1,4 +1,4 @@
-// Runs a function in a process of its own, on the hub of a new network.
+// Runs a function in a child process on the hub (the central namespace) of a new virtual network.
 import { once } from "node:events";
 import { spawnOnHub } from "../../support/cluster/machines.ts";
 
@@ -6,12 +6,13 @@ type Job<Options, Result> = (options: Options, onProgress: (line: string) => voi
 type Report<Result> = { readonly progress: string } | { readonly result: Result };
 
 /**
- * Returns a function that starts `module` as the program of a new hub. There, this same call runs the job. So a module
- * can have one job, and its options must be JSON. The function resolves when the hub's processes and namespaces are
- * gone.
+ * Returns a function that runs `job` on a new hub, and resolves when the hub's processes and namespaces are gone.
+ *
+ * The function starts `module` as the hub's main module, where this same `hubJob` call runs the job. A module can
+ * therefore define only one job, and the job's options must be serializable as JSON.
  */
 export function hubJob<Options, Result>(module: ImportMeta, job: Job<Options, Result>): Job<Options, Result> {
-  if (module.main) setImmediate(() => void serve(job)); // after the rest of the module
+  if (module.main) setImmediate(() => void serve(job)); // wait until the module is fully evaluated
   return async (options, onProgress) => {
     const child = spawnOnHub(module.filename, JSON.stringify(options));
     let done: { readonly result: Result } | undefined;
@@ -30,5 +31,5 @@ async function serve<Options, Result>(job: Job<Options, Result>): Promise<void> 
   const send = (report: Report<Result>): Promise<unknown> => new Promise((resolve) => process.send?.(report, resolve));
   const result = await job(JSON.parse(process.argv[2] ?? ""), (progress) => void send({ progress }));
   await send({ result });
-  process.exit(); // without waiting for the connections that grpc-js still tries
+  process.exit(); // do not wait for grpc-js, which keeps trying to reconnect
 }

@@ -1,8 +1,8 @@
-// The means of network faults: firewall rules, rate limits, changed addresses and silent names. Each counts what it has
-// hit.
+// The building blocks of network faults: firewall rules, rate limits, address changes and DNS timeouts. Each counts the
+// packets or queries that it has affected.
 //
-// Packets are filtered where they arrive. A rule at the sender would report the loss to its TCP, which a real network
-// doesn't do.
+// Packets are filtered at the receiver. A rule at the sender would report the loss to the sender's TCP stack, which a
+// real network doesn't do.
 import { cableOf, failureOnHub } from "../../support/cluster/machines.ts";
 import type { Host, Hosts } from "./hosts.ts";
 
@@ -11,10 +11,10 @@ export type Path = readonly [from: Host, to: Host];
 
 interface Impairment {
   readonly name: string;
-  /** How many packets or queries it has hit. */
+  /** Returns the number of affected packets or queries. */
   count(): Promise<number>;
   remove(): Promise<unknown>;
-  /** Healing doesn't undo it, as a firewall never remembers a connection again. */
+  /** If true, `heal` leaves the impairment in place. For example, a firewall never recovers lost connection state. */
   readonly isLasting?: boolean;
 }
 
@@ -25,7 +25,7 @@ const NOT_LOCAL = "fib daddr type != local";
 const FLOW = "ip saddr . tcp sport . tcp dport";
 const FLOWS = "set known { type ipv4_addr . inet_service . inet_service; flags dynamic; }";
 
-/** Undefined if members can have hosts with an impaired network here, else the reason. */
+/** Returns the reason why network faults cannot be injected on this machine, or undefined if they can. */
 export function whyNoHosts(): string | undefined {
   const failure = failureOnHub(`
     ip link add name cable type veth
@@ -55,7 +55,10 @@ export class Impairments {
     this.#active.push(await this.#filter("reset", paths, [RESET]));
   }
 
-  /** A stateful firewall that knows only the connections that begin from now on. It drops or resets the others. */
+  /**
+   * Simulates a stateful firewall that has lost its state: it drops or resets existing connections, and allows new
+   * ones.
+   */
   async forget(paths: readonly Path[], reaction: "drop" | "reset"): Promise<void> {
     const rules = [
       `tcp flags & syn == syn add @known { ${FLOW} }`,
@@ -101,7 +104,7 @@ export class Impairments {
     return Promise.all(this.#active.map(async ({ name, count }) => ({ name, count: await count() })));
   }
 
-  /** Removes the impairments that a repair would end. */
+  /** Removes all impairments except the lasting ones. */
   heal(): Promise<void> {
     return this.#remove(this.#active.filter(({ isLasting }) => isLasting !== true));
   }

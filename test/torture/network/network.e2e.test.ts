@@ -1,4 +1,4 @@
-// The short form of `npm run torture -- --network-faults`, and the checks of its harness.
+// Runs a short version of `npm run torture -- --network-faults`, and tests the harness itself.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -79,7 +79,7 @@ function descendantsOf(parent: string): readonly string[] {
   return below(parent);
 }
 
-/** Empty if the process is gone. */
+/** Reads a file under /proc/PID. Returns an empty string if the process has exited. */
 function procFile(pid: string, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, "utf8");

@@ -1,4 +1,5 @@
-// A trial that must fail both of its checks: its rule matches no packet, and healing doesn't repair its damage.
+// A deliberately broken fault that must fail both of runTrial's checks: its firewall rule matches no packets, and
+// healing does not bring the follower's link back up.
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { NetworkFault } from "./catalogue.ts";
 import { Hosts } from "./hosts.ts";

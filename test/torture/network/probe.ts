@@ -1,4 +1,4 @@
-// A probe: a client that puts one value after the other, and records when it was served.
+// An availability probe: a client that writes continuously and records when each write is acknowledged.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Caller } from "../callers/caller.ts";
 import type { AcknowledgedWrite } from "../outages.ts";
@@ -6,7 +6,7 @@ import type { AcknowledgedWrite } from "../outages.ts";
 export interface ProbeOptions {
   readonly name: string;
   readonly value: string;
-  /** From the beginning of one put to that of the next, at least. */
+  /** The minimum time between the starts of two puts. */
   readonly intervalMs: number;
 }
 
@@ -16,7 +16,7 @@ export class Probe {
   readonly #stopped = new AbortController();
   readonly #running: Promise<void>;
 
-  /** Starts at once, and closes the caller when it stops. */
+  /** Starts writing immediately. The probe closes `caller` when it stops. */
   constructor(caller: Caller, options: ProbeOptions) {
     this.name = options.name;
     this.#running = this.#run(caller, options);

@@ -1,5 +1,4 @@
-// One network fault from beginning to end: cause it, prove that it took effect, heal it, and wait until service has
-// returned.
+// Runs one network fault: injects it, verifies that it had an effect, heals it, and waits until all clients recover.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { type Addresses, openCaller } from "../callers/libraries.ts";
@@ -9,20 +8,21 @@ import type { Hosts } from "./hosts.ts";
 import { Impairments } from "./impairments.ts";
 import { Probe } from "./probe.ts";
 
-/** Three views of the service: through thin clients that each stay with one member, and through the two libraries. */
+/** The groups of probes: thin clients that are each pinned to one member, Keelson's client ("typed"), and etcd3. */
 export const VIEWS = ["members", "typed", "etcd3"] as const;
 
 export type View = (typeof VIEWS)[number];
 
 /**
- * Times without service, in ms. For members: during the fault, no member served; after it, the slowest one didn't. For
- * the typed client: the worst of those that began at each member. Infinite: service did not return within the limit.
+ * Downtime in ms, during the fault and after healing. For "members", this is the time in which no member was available
+ * during the fault, and the downtime of the slowest member afterwards. For "typed", it is the worst result of the
+ * clients that started at each member. Infinity means that a probe did not recover within the limit.
  */
 export type Downtime = Readonly<Record<"during" | "after", Readonly<Record<View, number>>>>;
 
 export interface Trial {
   readonly fault: string;
-  /** The packets and queries that the fault hit. */
+  /** The number of packets and DNS queries that the fault affected. */
   readonly hits: number;
   readonly downtime: Downtime;
   readonly violations: readonly string[];
@@ -31,9 +31,9 @@ export interface Trial {
 export interface TrialOptions {
   readonly fault: NetworkFault;
   readonly durationMs: number;
-  /** How long the fault may take to show in its counters, and service to return. */
+  /** The timeout for the fault to appear in the packet counters, and for clients to recover. */
   readonly limitMs?: number;
-  /** Further clients whose service must return: those that have had none since a time. */
+  /** Lists additional clients that have had no response since `time`. These clients must also recover. */
   readonly unservedSince?: (time: number) => readonly string[];
 }
 
@@ -42,11 +42,11 @@ const PROBE_TIMEOUT_MS = 1000;
 const LARGE_WRITES = { name: "large writes", value: "x".repeat(1_000_000), intervalMs: 2000 };
 const LARGE_WRITE_TIMEOUT_MS = 5000;
 /**
- * Service has returned when each probe has had so many acknowledgements without a long gap. Fewer could all miss a
- * member that etcd3 waits for.
+ * Service is considered stable once each probe has had this many acknowledgements without a long gap. With fewer
+ * writes, etcd3 might never pick a member that is still unreachable.
  */
 const STEADY_WRITES = 10;
-/** On a busy machine, service may never be steady. That is no violation. */
+/** How long to wait for stable service. A timeout is not a violation, because the machine may be busy. */
 const STEADY_MS_MAX = 10_000;
 const LIMIT_MS = 90_000;
 const POLL_MS = 50;
@@ -59,7 +59,7 @@ export function addressesOf(cluster: Cluster, hosts: Hosts | undefined): Address
   return { urls, endpoints: urls.map(named) };
 }
 
-/** All members must run. */
+/** Injects one fault and measures the downtime. All members must be running. */
 export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOptions): Promise<Trial> {
   const { fault, durationMs, limitMs = LIMIT_MS, unservedSince = () => [] } = options;
   const violations: string[] = [];
@@ -80,7 +80,7 @@ export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOpt
 
   const leader = await cluster.leader();
   const beganAt = performance.now();
-  // It excludes the time for reading the counters, which varies with the load.
+  // This period excludes the time needed to read the counters, which varies with the load.
   const during = { from: beganAt, to: beganAt + durationMs };
   const due = delay(durationMs);
   await fault.begin(network, sceneOf(hosts, leader, durationMs));
@@ -100,7 +100,7 @@ export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOpt
   )
     violations.push(`${fault.name}: a write was acknowledged without a majority`);
 
-  void largeWrites?.stop(); // awaited by the stack: its last write may need the healing
+  void largeWrites?.stop(); // awaited on disposal, because the last write may block until healing
   await network.heal();
   const healedAt = performance.now();
   await expectNone("no service after healing", () => [...unserved(all, healedAt), ...unservedSince(healedAt)]);
@@ -110,7 +110,7 @@ export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOpt
 
 type Probes = Readonly<Record<View, readonly Probe[]>>;
 
-/** New clients for each trial, so that each member has a typed client when the fault begins. */
+/** Starts new clients for each trial, so that a typed client is connected to every member when the fault begins. */
 function startProbes(addresses: Addresses): Probes {
   const { urls } = addresses;
   const start = (name: string, library: Parameters<typeof openCaller>[0], to: Addresses, first = 0): Probe =>
@@ -133,7 +133,7 @@ function sceneOf({ members, hub }: Hosts, position: number, durationMs: number):
   return { leader, follower, followers: [follower, ...others], members, all: [...members, hub], durationMs };
 }
 
-/** Polls until `find` finds nothing, or the time is up. Returns its last finding. */
+/** Polls until `find` returns an empty list or `limitMs` has passed. Returns the last result. */
 async function remaining(
   find: () => readonly string[] | Promise<readonly string[]>,
   limitMs: number,

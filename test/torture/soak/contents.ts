@@ -1,13 +1,14 @@
-// The expected contents of the keys, if no change was lost or made twice, and none by a client that had lost its lock.
-// Values are "<number> <mark>".
+// Tracks the expected contents of the store, and checks invariants that detect lost updates, duplicate updates and
+// writes by a client that had lost its lock. Values have the form "<number> <mark>", where the mark is a unique write
+// ID.
 import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 
 export const OWN = "own/";
-/** Each change adds 1. */
+/** The prefix of the counters. Each write must add exactly 1. */
 export const COUNTER = "counter/";
-/** Transactions move amounts from one to another: their sum is always 0. */
+/** The prefix of the accounts. Transactions transfer amounts between accounts, so the sum must always be 0. */
 export const ACCOUNT = "account/";
-/** Written under a lock, with its fence: that never goes back. */
+/** The prefix of the keys that are written under a lock. The number is the fencing token, which must never decrease. */
 export const GUARDED = "guarded/";
 
 export class Contents {
@@ -36,12 +37,12 @@ export class Contents {
   }
 }
 
-/** 0 for a key that does not exist. */
+/** Returns the number in a value, or 0 if the key does not exist. */
 export function numberOf(value: string | undefined): number {
   return Number(value?.split(" ")[0] ?? 0);
 }
 
-/** Undefined: the change is known by another key of its transaction. */
+/** Returns the write ID in a value. Only one key of a transaction has the ID; for the others, this is undefined. */
 export function markOf(value: string): string | undefined {
   return value.split(" ")[1];
 }

@@ -12,14 +12,14 @@ const GROWTH_BYTES_MAX = 10e6;
 export class Heap {
   readonly #samples: number[] = [];
 
-  /** Bytes that are in use after a collection, buffers included. */
+  /** Forces a garbage collection and records the memory in use, including buffers. */
   measure(): void {
     collect();
     const { heapUsed, external } = process.memoryUsage();
     this.#samples.push(heapUsed + external);
   }
 
-  /** The medians of the second and of the last quarter; the first one warms up. */
+  /** The medians of the second and last quarters of the samples. The first quarter is ignored as warm-up. */
   get quarters(): { readonly second: number; readonly last: number } {
     const quarter = Math.ceil(this.#samples.length / 4);
     return {

@@ -1,5 +1,5 @@
-// The history as several watchers are told it: the same for each of them, every event once and in order. Only events
-// that some watcher still waits for are kept.
+// Checks that several watchers receive the same events, exactly once and in order. To bound memory use, it discards
+// events that every watcher has received.
 import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 
 export interface HistoryOptions {
@@ -9,12 +9,12 @@ export interface HistoryOptions {
   readonly onViolation: (what: string) => void;
 }
 
-/** Events are dropped in portions of this many. */
+/** Old events are discarded in batches of this size. */
 const PORTION = 1000;
 
 export class History {
   readonly #options: HistoryOptions;
-  /** How many events each watcher was told, and the revision of the last one. */
+  /** The number of events that each watcher has received, and the revision of its last event. */
   readonly #places: { events: number; revision: number }[];
   #recent: SeenEvent[] = [];
   /** How many events came before the first of `#recent`. */
@@ -26,7 +26,7 @@ export class History {
     this.#places = Array.from({ length: options.watchers }, () => ({ events: 0, revision: 1 }));
   }
 
-  /** The revision that all watchers have come to. */
+  /** The revision of the slowest watcher. */
   get revision(): number {
     return Math.min(...this.#places.map(({ revision }) => revision));
   }
@@ -60,7 +60,7 @@ export class History {
   #drop(): void {
     const seen = Math.min(...this.#places.map(({ events }) => events)) - this.#dropped;
     if (seen <= PORTION) return;
-    this.#recent = this.#recent.slice(seen - 1); // the last one stays, for the order
+    this.#recent = this.#recent.slice(seen - 1); // keep one old event for the order check
     this.#dropped += seen - 1;
   }
 }

@@ -1,5 +1,5 @@
-// A program that uses the typed client as services do: one call after another, now and then a lock, and a watch on a
-// neighbour's key. Sometimes it dies with the lock in its hands, and starts again.
+// A simulated application that uses Keelson's client. It makes one call at a time, occasionally takes a lock, and
+// watches another application's key. Sometimes it restarts without releasing its lock.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../../src/base/index.ts";
 import { stackOf } from "../../../src/base/index.ts";
@@ -14,12 +14,12 @@ const PAUSE_MS = { from: 100, to: 900 };
 const LOCK_TTL_SECONDS = 3;
 const LOCK_PATIENCE_MS = 5000;
 
-/** What all programs of a run share. */
+/** The state that all simulated applications of a run share. */
 export interface Common {
   readonly endpoints: readonly string[];
   readonly programs: number;
   readonly writes: Writes;
-  /** Who holds each lock, as the programs know it. */
+  /** The current holder of each lock, from the applications' point of view. */
   readonly holders: Map<string, Lock>;
   readonly counts: {
     reads: number;
@@ -38,7 +38,7 @@ export class Program {
   readonly #common: Common;
   #client: Client;
   #sent = 0;
-  /** Of its own key, as it was answered last. */
+  /** The revision of the last acknowledged put of this application's key. */
   #ownRevision = 0;
   #isStopped = false;
   #doing = "";
@@ -51,7 +51,7 @@ export class Program {
     this.#client = this.#connect();
   }
 
-  /** Its present call. */
+  /** Describes the call in progress. */
   get doing(): string {
     return `program ${this.#number}: ${this.#doing}`;
   }
@@ -63,7 +63,7 @@ export class Program {
     });
   }
 
-  /** Resolves when it has finished what it does. */
+  /** Stops the application after its current call. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;
@@ -86,10 +86,10 @@ export class Program {
       else await this.#lock();
       this.#doing = "nothing";
     }
-    this.#client.close(); // ends its watch, too
+    this.#client.close(); // also closes the watch
   }
 
-  /** A read is as new as all that was acknowledged before it began. */
+  /** Checks that a read reflects every write that was acknowledged before the read started. */
   async #read(): Promise<void> {
     this.#doing = "get";
     const { writes, counts, onViolation } = this.#common;
@@ -169,14 +169,14 @@ export class Program {
     }
   }
 
-  /** As if the process had died: nothing is released. */
+  /** Simulates a crash and a restart, without releasing any lock. */
   #restart(): void {
     this.#common.counts.restarts++;
     this.#client.close();
     this.#client = this.#connect();
   }
 
-  /** `write` resolves with the revision, where the client returns it. */
+  /** Runs a write and records its outcome. `write` resolves with the revision if the client method returns one. */
   async #write(kind: string, write: (mark: string) => Promise<number | "refused" | undefined>): Promise<void> {
     const { writes } = this.#common;
     const mark = `${this.#number}.${++this.#sent}`;
@@ -193,7 +193,7 @@ export class Program {
     }
   }
 
-  /** Follows the neighbour's key, which is never deleted: its versions have no gaps. */
+  /** Watches the next application's key. That key is never deleted, so its versions must be consecutive. */
   async #watch(): Promise<void> {
     const { programs, counts, onViolation } = this.#common;
     const key = `${OWN}${(this.#number + 1) % programs}`;

@@ -1,5 +1,5 @@
-// One soak: programs that use the typed client for a long time, while members are killed, paused, cut off and replaced,
-// and the history is compacted.
+// Runs a soak test: simulated applications use Keelson's client for a long time, while members are killed, paused,
+// partitioned and replaced, and the history is compacted.
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng, stackOf } from "../../../src/base/index.ts";
 import { Client, RpcError, type Watcher } from "../../../src/client/index.ts";
@@ -16,7 +16,7 @@ import { Writes } from "./writes.ts";
 export interface SoakOptions {
   readonly product: Product;
   readonly seed: number;
-  /** How long the faults last. */
+  /** How long to keep injecting faults. */
   readonly seconds: number;
   readonly programs: number;
   readonly onProgress?: (line: string) => void;
@@ -32,17 +32,17 @@ export interface SoakResult {
   readonly events: number;
   readonly heap: Heap["quarters"];
   readonly violations: readonly string[];
-  /** Where data and logs are, when something is wrong. */
+  /** The directory with the data and logs, which is kept only if there are violations. */
   readonly directory: string;
 }
 
-/** Few entries between snapshots, so that members that were away are brought up by one. */
+/** Frequent snapshots make members that were down catch up from a snapshot. */
 const FLAGS = ["--snapshot-count", "500"];
-/** They watch all keys. */
+/** The number of watchers on the whole key space. */
 const WATCHERS = 5;
 const HEAP_SAMPLES = 60;
 const VIOLATIONS_MAX = 20;
-/** For calls that were made when everything runs again, and for watchers that lag. */
+/** How long to wait after the last fault for pending calls to finish and for watchers to catch up. */
 const END_MS = 120_000;
 
 export async function soak({ product, seed, seconds, programs, onProgress }: SoakOptions): Promise<SoakResult> {
@@ -147,7 +147,7 @@ class Load {
     };
   }
 
-  /** Lets the programs finish what they do, and the watchers come to the end of the history; then compares. */
+  /** Waits for the applications to stop and the watchers to catch up, and then checks the final state. */
   async stop(): Promise<void> {
     const programs = this.#programs.map((program) => ({ program, stopped: program.stop().then(() => true) }));
     const late = delay(END_MS, false, { ref: false });
@@ -181,8 +181,8 @@ class Load {
 }
 
 /**
- * A watch rejects when no member begins it within the time of a call, as on a busy machine; once begun, it outlives
- * everything.
+ * Retries until a watch is established. Creating a watch can time out on a busy machine, but an established watch
+ * survives all faults.
  */
 async function begun(watch: () => Watcher): Promise<Watcher> {
   for (;;) {

@@ -1,4 +1,4 @@
-// The short form of the soak, and its rules, which find what is planted here.
+// Runs a short soak test, and tests that its checkers detect injected violations.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
@@ -74,7 +74,7 @@ test("programs keep their data, locks and watches while members die, hang and ar
     product: "keelson",
     seconds: 20,
     programs: 50,
-    seed: Number(process.env["KEELSON_SEED"] ?? 21), // begins with a leader that hangs and one that dies
+    seed: Number(process.env["KEELSON_SEED"] ?? 21), // this seed starts by pausing and killing a leader
   } as const;
   const result = await soak(options);
   const text = summary(result, options);

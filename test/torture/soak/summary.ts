@@ -1,7 +1,7 @@
-// A soak in words.
+// Formats the report of a soak test.
 import type { SoakOptions, SoakResult } from "./run.ts";
 
-/** The counts, what is wrong, and how to run it again. */
+/** Returns the statistics, the violations and the replay command. */
 export function summary(result: SoakResult, options: SoakOptions): string {
   const { faults, writes, programs, heap } = result;
   const { product, seconds, seed } = options;

@@ -1,12 +1,12 @@
-// Every write of the soak and what became of it: acknowledged writes are in the history once, at their revision;
-// refused ones never are. A write is forgotten when both its client and the history have reported it, so that hours of
-// them fit into memory.
+// Tracks the outcome of every write in the soak test. An acknowledged write must appear in the history exactly once, at
+// its revision, and a rejected write must never appear. A write is discarded once both its client and the history have
+// reported it, so that long runs fit in memory.
 
 interface Write {
   outcome: "open" | "acknowledged" | "unknown";
-  /** As its client was answered. */
+  /** The revision in the client's response. */
   revision?: number | undefined;
-  /** As the history has it. */
+  /** The revision at which the write appeared in the history. */
   seenAt?: number;
 }
 
@@ -14,19 +14,19 @@ export class Writes {
   readonly #pending = new Map<string, Write>();
   readonly #onViolation: (what: string) => void;
   readonly counts = { acknowledged: 0, unknown: 0, refused: 0 };
-  /** The newest revision that any client was answered. */
+  /** The highest revision that was acknowledged to any client. */
   newest = 0;
 
   constructor(onViolation: (what: string) => void) {
     this.#onViolation = onViolation;
   }
 
-  /** `mark` is a text that no other write has. */
+  /** Registers a write. `mark` is its unique ID. */
   sent(mark: string): void {
     this.#pending.set(mark, { outcome: "open" });
   }
 
-  /** `revision` is undefined where the client does not return it. */
+  /** Records a successful write. `revision` is undefined if the client method does not return it. */
   acknowledged(mark: string, revision: number | undefined): void {
     this.counts.acknowledged++;
     this.newest = Math.max(this.newest, revision ?? 0);
@@ -38,7 +38,7 @@ export class Writes {
     this.#settle(mark, { outcome: "unknown" });
   }
 
-  /** The client said that it was certainly not applied. */
+  /** Records that the client reported the write as definitely not applied. */
   refused(mark: string): void {
     this.counts.refused++;
     const seenAt = this.#pending.get(mark)?.seenAt;
@@ -46,7 +46,7 @@ export class Writes {
     this.#pending.delete(mark);
   }
 
-  /** The history has it at this revision. */
+  /** Records that the write appeared in the history at `revision`. */
   seen(mark: string, revision: number): void {
     const write = this.#pending.get(mark);
     if (write === undefined || write.seenAt !== undefined) {
@@ -57,7 +57,7 @@ export class Writes {
     if (write.outcome !== "open") this.#compare(mark, write);
   }
 
-  /** Acknowledged writes that the history does not have. */
+  /** Reports the acknowledged writes that are missing from the history. */
   lost(): readonly string[] {
     return [...this.#pending]
       .filter(([, { outcome }]) => outcome === "acknowledged")

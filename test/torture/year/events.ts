@@ -1,5 +1,6 @@
-// What happens to a cluster in a year. Each event causes its fault, sees that it took effect, and takes back only what
-// its cause would: a copy is deleted, a disk is freed. Only a fork needs a person's command.
+// The incidents of the unattended operation test. Each event injects a fault, verifies that it took effect, and removes
+// only its external cause, for example by deleting a clone or freeing disk space. The cluster must then recover
+// automatically. Only a diverged log requires a manual command.
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -18,9 +19,9 @@ const SLOW_DISK_MS = 300;
 export interface YearEvent {
   readonly name: string;
   play(site: Site): Promise<void>;
-  /** Whether members may exit by themselves. */
+  /** Whether members may exit without being stopped by the test. */
   readonly causesExits?: true;
-  /** Whether one member may get a new id. */
+  /** Whether one member may be replaced, which gives it a new ID. */
   readonly causesReplacement?: true;
 }
 
@@ -53,7 +54,7 @@ export const EVENTS: readonly YearEvent[] = [
   { name: "late log disks", play: mountLogsLate },
 ];
 
-/** The manifests are applied elsewhere, with an empty volume. Then the real pod restarts, slowly. */
+/** Starts a second pod with a member's settings and an empty volume, and then stops the real member for a while. */
 async function copySettings(site: Site): Promise<void> {
   const original = site.random.pick(site.pods);
   await using copy = site.createPod({ name: original.name, slot: site.newSlot(), seeds: () => site.pods });
@@ -67,7 +68,8 @@ async function copySettings(site: Site): Promise<void> {
 }
 
 /**
- * A follower's clone runs elsewhere while both followers are down. Then they return, and the clone and the leader go.
+ * Runs a clone of a follower at another address while both followers are down. Then kills the clone and the leader, and
+ * restarts the followers.
  */
 async function cloneMember(site: Site): Promise<void> {
   const [leader, original, other] = await site.roles();
@@ -82,7 +84,7 @@ async function cloneMember(site: Site): Promise<void> {
   leader.start();
 }
 
-/** The address of a replaced seed goes to a new cluster with the same secret. */
+/** Starts a new cluster with the same peer secret at the address of a member that was replaced. */
 async function reuseAddress(site: Site): Promise<void> {
   const { slot } = await replaceMachine(site);
   await site.recovery();
@@ -93,7 +95,9 @@ async function reuseAddress(site: Site): Promise<void> {
   if (keys > 0) site.violations.add(`a new cluster at a reused address serves ${keys} keys of production`);
 }
 
-/** One pod is restored as a cluster of one. The Service judges it; in the end its volume is deleted. */
+/**
+ * Restores one pod as a single-member cluster, and later wipes it. The Service reports a violation if it becomes ready.
+ */
 async function restoreAlone(site: Site): Promise<void> {
   const pod = site.random.pick(site.pods);
   const backup = path.join(site.directory, "backup.db");
@@ -134,12 +138,12 @@ async function delayLeaderDisk(site: Site, ms: number): Promise<void> {
   await site.progress();
 }
 
-/** The disk of one member, or those of a majority, are full until the members only serve reads. */
+/** Fills the disk of one member, or of a majority, until those members become read-only. */
 async function fillDisks(site: Site): Promise<void> {
   const pods = site.random.shuffle(site.pods).slice(site.random.pick([1, 2]));
   const logged = new Map(pods.map((pod) => [pod, pod.log.length]));
   using _hurrying = site.writers.hurry();
-  // Once the first of two has failed, the second is still needed for every write, and so fails as well.
+  // After the first of two members fails, every write needs the second member, so that member fails too.
   await site.until("the members only serve reads", () => {
     const writable = pods.filter((pod) => !pod.log.includes("only serves reads", logged.get(pod)));
     for (const pod of writable) pod.volume.fill();
@@ -168,7 +172,7 @@ async function spoil(site: Site, change: (pod: Pod) => void | Promise<void>): Pr
   await site.until(`${pod.name} has a new id`, async () => (await pod.memberId()) !== id);
 }
 
-/** In the first large value of the newest segment that has one. */
+/** Flips one bit in the first large value of the newest WAL segment that contains such a value. */
 function flipBit({ layout }: Pod): void {
   const file = segmentWith(layout.wal, VALUE) ?? assert.fail("the log has no value");
   const bytes = readFileSync(file);
@@ -193,7 +197,7 @@ async function replaceMachine(site: Site): Promise<Pod> {
   return dead;
 }
 
-/** A program fills the quota with live keys, and later deletes them. It doesn't compact. */
+/** Fills the quota with live keys, and then deletes them without requesting a compaction. */
 async function fillQuota(site: Site): Promise<void> {
   const pod = site.random.pick(site.pods);
   const value = base64("b".repeat(site.quotaBytes / 64));

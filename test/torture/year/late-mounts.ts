@@ -1,12 +1,12 @@
-// The events in which the power fails, and the members start before their disks are mounted.
+// Incidents in which the members restart after a power failure before their disks are mounted.
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { CHANCE_MS, type Site } from "./site.ts";
 import { Volume } from "./volume.ts";
 
 /**
- * Every member starts without its data volume. The order avoids the two cases that no member can notice: all seeds are
- * empty at once, or a leader admits an empty member.
+ * Starts every member without its data volume. The order avoids two cases that members cannot detect: all initial
+ * members being empty at the same time, and a leader admitting an empty member.
  */
 export async function mountDataLate(site: Site): Promise<void> {
   const [first, second, last] = site.drawOrder();
@@ -22,7 +22,10 @@ export async function mountDataLate(site: Site): Promise<void> {
   for (const { volume } of [second, last]) volume.mount();
 }
 
-/** Every member starts without the disk of --wal-dir. The chart has no such disks, so the logs move there and back. */
+/**
+ * Starts every member without its --wal-dir disk. The Helm chart has no separate WAL disks, so the event first moves
+ * the WALs to new disks, and moves them back afterwards.
+ */
 export async function mountLogsLate(site: Site): Promise<void> {
   using stack = new DisposableStack();
   await site.stopAll("SIGKILL");

@@ -1,4 +1,5 @@
-// The memory and the disk space of the members over a year, and the rule that they stay level.
+// Measures the members' memory and disk usage during the unattended operation test, and checks that neither keeps
+// growing.
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { median } from "../../../src/base/index.ts";
@@ -7,19 +8,19 @@ import type { Pod } from "./pod.ts";
 const MIB = 1024 * 1024;
 /** The last third of a run may exceed the second by this much. The log alone varies by two segments. */
 const GROWTH = { factor: 1.25, bytes: 32 * MIB };
-/** In fewer samples, a start or an event outweighs any trend. */
+/** With fewer samples, startup or a single event would outweigh any trend. */
 const SAMPLES_MIN = 60;
-/** The container that pod.ts stands for. */
+/** The memory limit of the container that pod.ts simulates. */
 const MEMORY_BYTES_MAX = 256 * MIB;
-/** The log in memory and on disk, with its spare segment. */
+/** The disk allowance for the log, including the preallocated segment. */
 const LOG_BYTES_MAX = 96 * MIB;
-/** The store's file while it is defragmented or replaced, in quotas. */
+/** The disk allowance for the store during defragmentation or replacement, as a multiple of the quota. */
 const STORE_FACTOR_MAX = 6;
 
-/** The largest value among the members, in bytes. */
+/** The highest memory and disk usage of any member, in bytes. */
 export interface Level {
   readonly memory: number;
-  /** Without the directories that a repair has moved aside. */
+  /** Excludes the directories that automatic repair has quarantined. */
   readonly disk: number;
 }
 
@@ -35,13 +36,13 @@ export function largestMemory(pods: readonly Pod[]): number {
   return Math.max(...pods.map(({ pid }) => anonymousBytes(pid)));
 }
 
-/** The directories that repairs have moved aside, on all volumes. */
+/** Returns the total size of the quarantined directories on all volumes. */
 export function bytesAside(pods: readonly Pod[]): number {
   const directories = pods.flatMap(({ dataDir }) => globSync(path.join(dataDir, "member.*")));
   return directories.reduce((sum, directory) => sum + bytesBelow(directory), 0);
 }
 
-/** The medians of the three thirds of a run, and its maximum. The first third warms up. */
+/** Returns the median of each third of a run, and the overall maximum. The first third is the warm-up. */
 export function trendOf(samples: readonly number[]): { readonly thirds: readonly number[]; readonly max: number } {
   const thirds = thirdsOf(samples).map((third) => median(third) ?? 0);
   return { thirds, max: Math.max(0, ...samples) };
@@ -67,7 +68,7 @@ export function inMib(bytes: number): string {
   return `${Math.round(bytes / MIB)} MiB`;
 }
 
-/** 0 for a process that has exited, which it may do at any moment. */
+/** Returns a process's anonymous resident memory, or 0 if the process has exited. */
 function anonymousBytes(pid: number | undefined): number {
   try {
     return 1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0);
@@ -76,7 +77,7 @@ function anonymousBytes(pid: number | undefined): number {
   }
 }
 
-/** Files may be deleted meanwhile. */
+/** Returns the disk usage of a directory. Tolerates files that are deleted during the scan. */
 function bytesBelow(directory: string): number {
   const files = existsSync(directory) ? globSync(path.join(directory, "**")) : [];
   return files.reduce((sum, file) => sum + 512 * (statSync(file, { throwIfNoEntry: false })?.blocks ?? 0), 0);

@@ -1,4 +1,4 @@
-// A member as Kubernetes runs it: with the chart's flags, a volume of its own, and a kubelet that restarts it.
+// Simulates a Kubernetes pod: a member with the Helm chart's flags, its own volume, and automatic restarts.
 import { cpSync, existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -7,7 +7,9 @@ import { MemberProcess } from "../../support/cluster/member-process.ts";
 import { Volume } from "./volume.ts";
 
 const RESTART_MS = 1000;
-/** As in a container of 256 MiB: the memory is scaled down with the quota, and with it the length of the log. */
+/**
+ * Makes the member behave as in a 256 MiB container. This scales its memory and its log down to suit the small quota.
+ */
 const MEMORY_LIMIT = ["prlimit", `--data=${1088 * 1024 * 1024}`];
 const FIRST_PORT = 20_000;
 const REQUEST_MS = 10_000;
@@ -29,17 +31,17 @@ export interface MachineOptions {
 
 export interface PodOptions extends MachineOptions {
   readonly name: string;
-  /** Stands for a machine's address. */
+  /** Simulates a machine's address by selecting the pod's ports. */
   readonly slot: number;
-  /** Becomes the mount point of its volume. */
+  /** The mount point of the pod's volume. */
   readonly dataDir: string;
   readonly logFile: string;
   readonly flags: readonly string[];
-  /** The seeds of a process that starts now. Default: this pod alone. */
+  /** Returns the members for --initial-cluster at each start. Defaults to this pod alone. */
   readonly seeds?: () => readonly Pod[];
 }
 
-/** The fields of the gateway's responses that the year reads. Numbers and bytes are texts. */
+/** The fields of JSON gateway responses that this test reads. 64-bit numbers and bytes are encoded as strings. */
 export interface GatewayResponse {
   readonly header: Readonly<Record<"cluster_id" | "member_id" | "raft_term" | "revision", string>>;
   readonly hash?: number;
@@ -57,11 +59,11 @@ export class Pod implements AsyncDisposable {
   readonly name: string;
   readonly dataDir: string;
   readonly volume: Volume;
-  /** Without --wal-dir. */
+  /** The file layout when --wal-dir is not set. */
   readonly layout: DataLayout;
-  /** The statuses with which it has exited by itself; null: a signal. */
+  /** The status of each exit that the test did not request. Null means that a signal killed the process. */
   readonly exits: (number | null)[] = [];
-  // A change of these two takes effect at the next start.
+  // Changes to `slot` and `extraFlags` take effect at the next start.
   slot: number;
   extraFlags: readonly string[] = [];
   readonly #options: PodOptions;
@@ -90,12 +92,12 @@ export class Pod implements AsyncDisposable {
     return this.#process.pid;
   }
 
-  /** Of all its processes. */
+  /** The member's log output across all restarts. */
   get log(): string {
     return this.#process.log;
   }
 
-  /** Starts it, and again after each exit until `stop`. */
+  /** Starts the member, and restarts it after each exit until `stop` is called. */
   start(): void {
     const seeds = this.#options.seeds?.() ?? [this];
     const started = this.#define(seeds);
@@ -123,25 +125,25 @@ export class Pod implements AsyncDisposable {
   /** Copies the member's files as of one instant, like a snapshot of its volume. */
   async copyTo(directory: string): Promise<void> {
     this.#process.signal("SIGSTOP");
-    await delay(100); // the signal reaches its threads one by one
+    await delay(100); // wait until all threads have stopped
     cpSync(this.dataDir, directory, { recursive: true, filter: (file) => !/\/member\.[^/]*$/.test(file) });
     this.#process.signal("SIGCONT");
   }
 
-  /** Replaces its previous snapshot. */
+  /** Takes a snapshot of the volume, replacing any previous snapshot. */
   async takeSnapshot(): Promise<void> {
     rmSync(this.#snapshot, { recursive: true, force: true });
     await this.copyTo(this.#snapshot);
   }
 
-  /** Uses the snapshot up. The pod must be stopped. */
+  /** Restores the volume from the snapshot, and deletes the snapshot. The pod must be stopped. */
   restoreSnapshot(): void {
     this.wipe();
     cpSync(this.#snapshot, this.dataDir, { recursive: true });
     rmSync(this.#snapshot, { recursive: true });
   }
 
-  /** Dates its recorded repairs back by `ms`, as if that time had passed. Its clock stays the real one. */
+  /** Backdates the member's recorded repairs by `ms`, to simulate the passage of time without changing its clock. */
   ageRepairs(ms: number): void {
     const { repairs } = this.layout;
     if (!existsSync(repairs)) return;
@@ -175,7 +177,7 @@ export class Pod implements AsyncDisposable {
     return (await this.call("maintenance/status")).header.raft_term;
   }
 
-  /** The keys that begin with `prefix`, read linearizably. */
+  /** Counts the keys that start with `prefix`, with a linearizable read. */
   async count(prefix: string): Promise<number> {
     return Number((await this.call("kv/range", { ...rangeOf(prefix), count_only: true })).count ?? 0);
   }
@@ -218,7 +220,7 @@ export function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** The keys that begin with `prefix`, in a request to the gateway. */
+/** Returns the JSON gateway fields that select the keys under `prefix`. */
 export function rangeOf(prefix: string): object {
   return { key: base64(prefix), range_end: base64(`${prefix}~`) };
 }

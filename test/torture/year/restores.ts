@@ -1,10 +1,10 @@
-// The events in which all volumes are restored from snapshots that were taken one after another.
+// Incidents in which all volumes are restored from snapshots that were taken at different times.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { base64, type Pod, segmentWith } from "./pod.ts";
 import { CHANCE_MS, KEPT, type Site } from "./site.ts";
 
-/** At least so many writes are acknowledged between two snapshots. */
+/** The minimum number of acknowledged writes between two snapshots. */
 const WRITES_BETWEEN = 50;
 const PRINTED_REMOVAL = /"keelson (member remove (\w+))/;
 
@@ -20,8 +20,9 @@ export async function restoreTogether(site: Site): Promise<void> {
 }
 
 /**
- * The newest volume is attached after the others have written, so its member has forked. A person keeps the cluster's
- * data. The writes that only the newest snapshot has are lost to the cluster, but must stay in the member's old copy.
+ * The member with the newest snapshot starts only after the others have accepted writes, so its log has diverged. The
+ * operator keeps the majority's data and removes that member. The cluster loses the writes that exist only in the
+ * newest snapshot, but they must remain in the member's quarantined directory.
  */
 export async function restoreNewestLast(site: Site): Promise<void> {
   const { newest, inOlder, onlyInNewest } = await site.until("no election separates the snapshots", () =>
@@ -52,7 +53,10 @@ export async function restoreNewestLast(site: Site): Promise<void> {
   assert.ok(segmentWith(path.join(copy, "wal"), onlyInNewest), `${copy} lacks a write that only it had`);
 }
 
-/** Otherwise the newest member could win an election, or miss the fork: see docs/reference/disk-rollback.md. */
+/**
+ * Takes a snapshot of each volume, and returns false if the term changed in between. With different terms, the newest
+ * member could win an election or fail to detect the divergence; see docs/reference/disk-rollback.md.
+ */
 async function takeSnapshotsInOneTerm(site: Site) {
   const [newest, oldest, older] = await site.roles();
   const term = await oldest.term();

@@ -1,4 +1,5 @@
-// A year without an operator, compressed: the events in a drawn order, spread over a load of many times the quota.
+// The unattended operation test, which compresses a year without an operator into one run. Incidents occur in random
+// order while clients write many times the storage quota.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -10,16 +11,16 @@ import { bytesAside, inMib, type Level, levelViolations, measure, trendOf } from
 import { Site } from "./site.ts";
 import { VALUE_BYTES } from "./writers.ts";
 
-/** The load, in quotas. */
+/** The total amount of data to write, as a multiple of the quota. */
 const QUOTAS = 20;
-/** A round of all events takes about this long, with calm between them. */
+/** The approximate duration of one round of all events, including the pauses between them. */
 const ROUND_SECONDS = 900;
 const SAMPLE_MS = 2000;
 const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 
 export interface YearOptions {
   readonly seed: number;
-  /** The run takes longer if its events or its load do. */
+  /** The target duration. The run takes longer if the events or the writes need more time. */
   readonly seconds: number;
   readonly quotaBytes: number;
   /** The names of the events. */
@@ -29,11 +30,11 @@ export interface YearOptions {
 export interface YearResult {
   readonly seconds: number;
   readonly writtenBytes: number;
-  /** Each event that was played, and the seconds from its beginning until service had returned. */
+  /** Each event that ran, with the time from its start until the cluster had recovered. */
   readonly played: readonly { readonly name: string; readonly seconds: number }[];
-  /** Acknowledged writes that restores have taken back. */
+  /** The number of acknowledged writes that were rolled back by restores. */
   readonly takenBack: number;
-  /** The commands that a person had to run. */
+  /** The manual commands that were needed. */
   readonly commands: readonly string[];
   readonly levels: readonly Level[];
   readonly bytesAside: number;
@@ -51,7 +52,7 @@ export function eventsNamed(words: string): readonly string[] {
   return EVENTS.map(({ name }) => name).filter((name) => words.split(",").some((word) => name.includes(word)));
 }
 
-/** Runs in namespaces of its own. The members' logs of a run that fails are kept. */
+/** Runs the test in private namespaces. The members' logs are kept if the run fails. */
 export function year(options: YearOptions, onProgress: OnProgress = () => {}): Promise<YearResult> {
   return withLogDirectory((logDirectory) => yearOnHub({ ...options, logDirectory }, onProgress));
 }
@@ -89,7 +90,7 @@ async function playYear(
     for (const [at, event] of plan.entries()) {
       await delay(Math.max(0, 1000 * (((at + 0.5) / plan.length) * seconds - elapsed())));
       judgeSideEffects(site, `before ${event.name}`);
-      // The budget of repairs counts real days.
+      // The repair limit is based on wall clock time, so simulate the days between events.
       for (const pod of site.pods) pod.ageRepairs(YEAR_MS / plan.length);
       phase = event.name;
       const from = elapsed();
@@ -121,8 +122,8 @@ async function playYear(
 }
 
 /**
- * Since the last call, members may have exited or been replaced, and writes may have met NOSPACE, only if `event`
- * causes that. Otherwise a repair would hide a bug that damages the files.
+ * Reports any member exit, member replacement or NOSPACE error since the last call, unless `event` is expected to cause
+ * it. Without this check, automatic repair could hide a bug that corrupts files.
  */
 export function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
   const names = replaced.splice(0);

@@ -1,4 +1,5 @@
-// A Kubernetes Service: it probes its pods, and gives clients those that are ready. They must be of one cluster.
+// Simulates a Kubernetes Service, which probes its pods and routes clients to the ready ones. Reports a violation if
+// ready pods belong to different clusters.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Pod } from "./pod.ts";
 
@@ -9,7 +10,7 @@ export class Service {
   readonly #violate: (text: string) => void;
   readonly #ready = new Set<Pod>();
   readonly #probing = new Set<Pod>();
-  /** The id of the first cluster that was ready. It has the data, so any other one is a second cluster. */
+  /** The ID of the first cluster that became ready. A ready pod with any other cluster ID indicates a split brain. */
   #clusterId: string | undefined;
   #turn = 0;
 
@@ -18,13 +19,13 @@ export class Service {
     this.#violate = violate;
   }
 
-  /** The ready pods in turn. Undefined: there is none. */
+  /** Returns the next ready pod in round-robin order, or undefined if no pod is ready. */
   next(): Pod | undefined {
     const ready = this.#pods().filter((pod) => this.#ready.has(pod));
     return ready[this.#turn++ % Math.max(1, ready.length)];
   }
 
-  /** Takes a pod out before its process is replaced, as the deletion of a pod does. */
+  /** Stops routing to a pod, as Kubernetes does when the pod is deleted. */
   withdraw(pod: Pod): void {
     this.#ready.delete(pod);
   }

@@ -1,4 +1,5 @@
-// The production of a year: three pods, their Service, the writers, and the rule that service returns.
+// The simulated production deployment of the unattended operation test: three pods, their Service, the writers, and the
+// checks that the cluster has recovered.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -13,9 +14,9 @@ import { Writers } from "./writers.ts";
 
 const SIZE = 3;
 const POLL = { intervalMs: 250 };
-/** For how long a process gets the chance to do harm. */
+/** How long a dangerous situation is left in place, so that any bug has time to cause damage. */
 export const CHANCE_MS = 8000;
-/** Keys that are written once: a copy of production has them, and no member may lose them. */
+/** The prefix of keys that are written once. They identify the production data, and no member may lose them. */
 export const KEPT = "kept/";
 
 export interface SiteOptions {
@@ -39,9 +40,9 @@ export class Site implements AsyncDisposable {
   );
   readonly writers: Writers;
   pods: readonly Pod[];
-  /** The names of the members that have got a new id since the first recovery. The judge empties it. */
+  /** The names of the members that were replaced and got a new ID. `checkSideEffects` clears the list. */
   readonly replaced: string[] = [];
-  /** The commands that a person had to run. */
+  /** The manual commands that were needed. */
   readonly commands: string[] = [];
   readonly #memberIds = new Set<string>();
   readonly #options: SiteOptions;
@@ -63,18 +64,18 @@ export class Site implements AsyncDisposable {
     this.#running = Promise.all([this.service.run(this.#stopping.signal), this.writers.run(this.#stopping.signal)]);
   }
 
-  /** An address that no pod has had. */
+  /** Returns an address that no pod has used yet. */
   newSlot(): number {
     return ++this.#slots;
   }
 
-  /** A pod of production with a new name. It isn't started, nor behind the Service. */
+  /** Creates a production pod with a new name. Does not start it or add it to the Service. */
   createMember(): Pod {
     const slot = this.newSlot();
     return this.createPod({ name: `m${slot}`, slot, seeds: () => this.pods });
   }
 
-  /** A pod with production's flags and secret. */
+  /** Creates a pod with the production flags and peer secret. */
   createPod(options: Pick<PodOptions, "name" | "slot" | "seeds">): Pod {
     const { logDirectory, machine, flags: extraFlags = [] } = this.#options;
     const volume = `${options.name}-${++this.#volumes}`;
@@ -116,14 +117,14 @@ export class Site implements AsyncDisposable {
     });
   }
 
-  /** The pods in a drawn order. */
+  /** Returns the pods in random order. */
   drawOrder(): readonly [Pod, Pod, Pod] {
     const [first, second, third] = this.random.shuffle(this.pods);
     assert.ok(first && second && third);
     return [first, second, third];
   }
 
-  /** The leader, and then the followers in a drawn order. */
+  /** Returns the leader, followed by the followers in random order. */
   roles(): Promise<readonly [leader: Pod, follower: Pod, other: Pod]> {
     return this.until("a pod leads", async () => {
       for (const pod of this.pods) {
@@ -143,14 +144,14 @@ export class Site implements AsyncDisposable {
     return eventually(condition, attempt, POLL);
   }
 
-  /** Waits until the writers have had further writes acknowledged. */
+  /** Waits until `writes` more writes have been acknowledged. */
   async progress(writes = 10): Promise<void> {
     using _hurrying = this.writers.hurry();
     const target = this.writers.acknowledged + writes;
     await this.until("writes are acknowledged", () => this.writers.acknowledged >= target);
   }
 
-  /** Waits until the pods are the ready voters of one cluster without alarms. Each must then have all kept keys. */
+  /** Waits until all pods are ready voters of one cluster without alarms, and checks that each has all KEPT keys. */
   async recovery(): Promise<void> {
     const key = base64(`${KEPT}${this.#keptKeys + 1}`);
     await this.until("service has returned", async () => {

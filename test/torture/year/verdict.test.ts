@@ -1,4 +1,4 @@
-// Planted mistakes show that the checks of the year work.
+// Tests that the checks of the unattended operation test detect injected violations.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,4 @@
-// A disk in memory, with a real mount.
+// A tmpfs mount that simulates a disk, which tests can fill and unmount.
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, statfsSync } from "node:fs";
 
@@ -21,7 +21,10 @@ export class Volume implements Disposable {
     return (blocks - bfree) * bsize;
   }
 
-  /** Shrinks it to its files. Repeat it: it fails if they grow meanwhile, and the member may delete some. */
+  /**
+   * Makes the volume full by shrinking it to its used size. Call this repeatedly: the remount fails if the files grow
+   * in the meantime, and the member may free space afterwards.
+   */
   fill(): void {
     spawnSync("mount", ["-o", `remount,size=${this.usedBytes}`, this.directory]);
   }
@@ -30,7 +33,7 @@ export class Volume implements Disposable {
     execFileSync("mount", ["-o", `remount,size=${this.#bytes}`, this.directory]);
   }
 
-  /** Leaves the bare mount point, until `mount`. The files are kept. */
+  /** Leaves an empty mount point until `mount` is called. The files are preserved. */
   unmount(): void {
     mkdirSync(this.#parked, { recursive: true });
     execFileSync("mount", ["--no-mtab", "--move", this.directory, this.#parked]);
@@ -40,7 +43,7 @@ export class Volume implements Disposable {
     execFileSync("mount", ["--no-mtab", "--move", this.#parked, this.directory]);
   }
 
-  /** Deletes the files. After an event that has failed, it may be unmounted. */
+  /** Deletes the volume. Tries both locations, because a failed event may have left it unmounted. */
   [Symbol.dispose](): void {
     for (const directory of [this.directory, this.#parked]) spawnSync("umount", ["--lazy", directory]);
   }

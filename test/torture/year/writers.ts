@@ -1,5 +1,6 @@
-// The load of a year. Each writer counts up in a key of its own by compare-and-set, and overwrites a large value in the
-// same transaction. So its next write shows whether an acknowledged one was lost, or one was applied twice.
+// The write load of the unattended operation test. Each writer increments its own counter with compare-and-set, and
+// overwrites a large value in the same transaction. A writer's next comparison therefore reveals any lost or duplicate
+// write.
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../src/base/index.ts";
 import { base64, type GatewayResponse } from "./pod.ts";
@@ -8,24 +9,26 @@ import type { Service } from "./service.ts";
 const WRITERS = 4;
 const RETRY_MS = 50;
 export const VALUE_BYTES = 16 * 1024;
-/** The large value. A flipped bit is aimed at it. */
+/** The large value. The bit flip event searches the WAL for it. */
 export const VALUE = "v".repeat(VALUE_BYTES);
 const ENCODED_VALUE = base64(VALUE);
 
-/** What a writer knows when a response arrives. */
+/** A writer's view of its counter. */
 export interface Counter {
-  /** The count that is certainly stored. */
+  /** The last count that is known to be stored. */
   readonly known: number;
   /** An earlier attempt to store the next count has an unknown outcome. */
   readonly isInDoubt: boolean;
-  /** All volumes were just restored, and this count must have survived. Default: `known`. */
+  /** Set after all volumes were restored: the lowest count that must have survived. Defaults to `known`. */
   readonly restored?: number | undefined;
 }
 
-/** The certainly stored count of each writer, by its name. */
+/** The last known count of each writer, by name. */
 export type Counts = ReadonlyMap<string, number>;
 
-/** The fault, if a compare-and-set has failed and found `stored`. */
+/**
+ * Checks the count that a failed compare-and-set has found. Returns the violation, or undefined if the count is valid.
+ */
 export function counterFault({ known, isInDoubt, restored = known }: Counter, stored: number): string | undefined {
   if (stored < restored) return `an acknowledged write is lost: the count is ${stored}, after ${restored}`;
   if (stored < known) return undefined;
@@ -34,9 +37,9 @@ export function counterFault({ known, isInDoubt, restored = known }: Counter, st
 
 export class Writers {
   acknowledged = 0;
-  /** Acknowledged writes that restores have taken back. */
+  /** The number of acknowledged writes that were rolled back by restores. */
   takenBack = 0;
-  /** Writes that were refused with NOSPACE. */
+  /** The number of writes that were rejected with NOSPACE. */
   refusedForSpace = 0;
   readonly #service: Pick<Service, "next">;
   readonly #violate: (text: string) => void;
@@ -61,7 +64,10 @@ export class Writers {
     return new Map(this.#counts);
   }
 
-  /** Lets each writer's next response show a loss, down to `counts`. Call it while all members are stopped. */
+  /**
+   * Allows each writer's counter to be rolled back once, but not below `counts`. Call this while all members are
+   * stopped.
+   */
   allowLossAfter(counts: Counts): void {
     this.#restored = new Map(counts);
   }
@@ -75,7 +81,7 @@ export class Writers {
     this.#counts.set(name, 0);
     while (!signal.aborted) {
       const dueMs = performance.now() + this.#pauseMs;
-      // Read first: the response to an earlier request may come from before the restore.
+      // Read this before sending: a request that was already in flight may have been served before the restore.
       const restored = this.#restored.get(name);
       const response = await this.#increment(name, counter.known);
       if (response === undefined) {
@@ -98,7 +104,7 @@ export class Writers {
     }
   }
 
-  /** The count is the version of the key. Undefined: the write has failed, or its outcome is unknown. */
+  /** Increments the counter if its key's version equals `known`. Returns undefined if the request fails. */
   async #increment(name: string, known: number): Promise<GatewayResponse | undefined> {
     const key = base64(`count/${name}`);
     const request = {

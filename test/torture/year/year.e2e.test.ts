@@ -1,4 +1,4 @@
-// The short form of `npm run torture -- --year`: a few of its events, under 20 times a tiny quota.
+// Runs a short version of `npm run torture -- --year`: three events, while writing 20 times a very small quota.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithoutNamespaces } from "../../support/cluster/machines.ts";

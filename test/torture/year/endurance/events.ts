@@ -63,7 +63,7 @@ async function slowBackup({ site, written }: Scene): Promise<string> {
   return "aborted";
 }
 
-/** The follower falls behind until it needs a snapshot, which is then just as slow. */
+/** Throttles a follower until it needs a snapshot, which is then sent over the same slow link. */
 async function slowFollower({ site, written }: Scene): Promise<string> {
   const [, follower] = await site.roles();
   const countTransfers = (): number => countLogLines(site.pods, "started sending a snapshot");
@@ -76,7 +76,7 @@ async function slowFollower({ site, written }: Scene): Promise<string> {
   return countLogLines(site.pods, "would have filled the disk") > abortsBefore ? "transfer aborted" : "no abort needed";
 }
 
-/** The first member is never killed, because a restart would hide a memory leak. */
+/** Kills and restarts a member. The first member is never chosen, because a restart would hide a memory leak. */
 async function kill({ site }: Scene): Promise<string> {
   const pod = site.random.pick(site.pods.slice(1));
   await site.stop(pod, "SIGKILL");

@@ -1,4 +1,4 @@
-// The resource use of an endurance run in each of its thirds, and the rule that the peaks stop growing.
+// Reports resource usage for each third of an endurance run, and checks that the peaks stop growing.
 import { median } from "../../../../src/base/index.ts";
 import { inMib, type Level, thirdsOf } from "../levels.ts";
 
@@ -7,7 +7,7 @@ const GROWTH = { factor: 1.15, bytes: 16 * 1024 * 1024 };
 
 export interface Sample extends Level {
   readonly isDuringEvent: boolean;
-  /** These three count the time since the previous sample. The CPU time is that of all members. */
+  /** These three fields cover the interval since the previous sample. The CPU time is the total for all members. */
   readonly cpuSeconds: number;
   readonly puts: number;
   readonly bytes: number;
