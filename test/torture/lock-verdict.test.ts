@@ -9,23 +9,23 @@ const lease: LeaseRecord = { key: "lock/1", ttlMs: 3000, renewedAt: 1000, isGive
 const put = (revision: number, key: string, value = "waits"): SeenEvent => ({ revision, type: "put", key, value });
 const remove = (revision: number, key: string): SeenEvent => ({ revision, type: "delete", key, value: "" });
 
-test("a key may vanish when its lease has run out, not before", () => {
+test("earlyExpiries reports a leased key that was deleted before its TTL elapsed", () => {
   const log = [put(2, "lock/1"), remove(3, "lock/1")];
   assert.deepEqual(earlyExpiries([lease], log, new Map([[3, 4000]])), []);
   assert.match(earlyExpiries([lease], log, new Map([[3, 3990]])).join(), /lock\/1 was gone 10 ms before/);
 });
 
-test("a server that says too early that there is no such lease is told of", () => {
+test("earlyExpiries reports a keep-alive that found no lease before the TTL elapsed", () => {
   assert.deepEqual(earlyExpiries([{ ...lease, expiredAt: 4001 }], [], new Map()), []);
   assert.match(earlyExpiries([{ ...lease, expiredAt: 3500 }], [], new Map()).join(), /500 ms before/);
 });
 
-test("a lease that was given back may vanish at any time", () => {
+test("earlyExpiries ignores a lease that its client revoked", () => {
   const log = [put(2, "lock/1"), remove(3, "lock/1")];
   assert.deepEqual(earlyExpiries([{ ...lease, isGivenBack: true }], log, new Map([[3, 1500]])), []);
 });
 
-test("who writes under the lock has the oldest key of the queue", () => {
+test("wrongHolders reports a guarded write by a client that is not first in the lock's queue", () => {
   const sound = [put(2, "lock/1"), put(3, "lock/2"), put(4, "guarded", "lock/1@2"), remove(5, "lock/1")];
   assert.deepEqual(wrongHolders([...sound, put(6, "guarded", "lock/2@3")]), []);
   const second = [...sound.slice(0, 3), put(5, "guarded", "lock/2@3")];

@@ -21,11 +21,11 @@ test("an outage ends with the first acknowledged write that was sent after the f
   ]);
 });
 
-test("when nothing is acknowledged any more, the outage has no end", () => {
+test("an outage is infinite if no write is acknowledged after the fault", () => {
   assert.equal(outagesByKind([{ kind: "kill", at: 1 }], [])[0]?.worst, Number.POSITIVE_INFINITY);
 });
 
-test("time without service is the part of long gaps that lies in the period", () => {
+test("timeWithoutService sums the long gaps between acknowledgements within a period", () => {
   const writes = [0, 100, 1100, 1400, 1500, 3500].map((at) => ({ sentAt: at - 1, at }));
   assert.equal(timeWithoutService(writes, { from: 0, to: 3600 }, 3600), 1000 + 2000);
   assert.equal(timeWithoutService(writes, { from: 600, to: 1600 }, 3600), 500 + 100);

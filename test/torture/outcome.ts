@@ -28,7 +28,7 @@ export async function verdictOf(cluster: Cluster, workload: Workload): Promise<r
     ...late,
     ...violations(evidence),
     ...nappers.flatMap((napper, index) =>
-      laggingWatcherViolations(napper, log, compactor.asked).map((what) => `watcher ${index} that naps: ${what}`),
+      laggingWatcherViolations(napper, log, compactor.asked).map((what) => `lagging watcher ${index}: ${what}`),
     ),
     ...earlyExpiries(locks.leases, log, seenFirst(watchers)),
     ...wrongHolders(log),
@@ -43,7 +43,7 @@ async function leasesThatStay(cluster: Cluster): Promise<readonly string[]> {
     const { values } = await contentsOf(cluster.member(0).clientUrl);
     const left = [...values.keys()].filter((key) => key.startsWith(LOCK_PREFIX));
     if (left.length === 0) return [];
-    if (performance.now() > deadline) return [`${left.join(", ")}: nobody renews the lease, and the key stays`];
+    if (performance.now() > deadline) return [`${left.join(", ")}: the abandoned lease did not expire`];
     await delay(100);
   }
 }
@@ -51,7 +51,7 @@ async function leasesThatStay(cluster: Cluster): Promise<readonly string[]> {
 async function lateWatchers(watchers: readonly Watcher[], last: number): Promise<readonly string[]> {
   const arrived = await Promise.all(watchers.map((watcher) => watcher.stopAt(last, CATCH_UP_MS)));
   return arrived.flatMap((isThere, index) =>
-    isThere ? [] : [`watcher ${index} came to revision ${watchers[index]?.revision}, not to ${last}`],
+    isThere ? [] : [`watcher ${index} stopped at revision ${watchers[index]?.revision} instead of ${last}`],
   );
 }
 

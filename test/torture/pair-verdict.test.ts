@@ -67,7 +67,7 @@ const sound: readonly Answered[] = [
 const found = (more: readonly Answered[], events = log): string =>
   pairViolations([...sound, ...more], sent, events).join("\n");
 
-test("sound answers have no violations", () => {
+test("pairViolations accepts a valid history, including a stale serializable read", () => {
   assert.equal(found([]), "");
   const stale = answered(
     read("serializable", [
@@ -80,16 +80,16 @@ test("sound answers have no violations", () => {
   assert.equal(found([{ ...stale, connection: "client 1" }]), "", "a serializable read may be stale");
 });
 
-test("a transaction of which a part is missing, or at another revision, is torn", () => {
+test("pairViolations reports a transaction that is applied partially or across several revisions", () => {
   assert.match(found([], log.toSpliced(1, 1)), /transaction t1 is torn/);
   assert.match(found([], log.with(1, put(3, b, "t1"))), /transaction t1 is torn: pair\/0 at 2, pair\/1 at 3/);
 });
 
-test("a deletion that an acknowledged transaction did not make is told of", () => {
+test("pairViolations reports an acknowledged transaction whose deletion is missing", () => {
   assert.match(found([], log.slice(0, 3)), /lost: t2 was acknowledged at revision 5/);
 });
 
-test("a transaction whose comparisons were otherwise is told of", () => {
+test("pairViolations reports a transaction whose result contradicts its comparisons", () => {
   assert.match(
     found([answered({ ...both, mark: "t4", succeeded: false }, 1, [0, 30])]),
     /t4 at 1: its comparisons were true/,
@@ -97,7 +97,7 @@ test("a transaction whose comparisons were otherwise is told of", () => {
   assert.match(found([answered({ ...one, mark: "t5" }, 9, [10, 11])]), /t5 at 9: its comparisons were false/);
 });
 
-test("a read that is no state of the store is told of", () => {
+test("pairViolations reports a read that does not match the store at its revision", () => {
   assert.match(
     found([
       answered(
@@ -109,11 +109,11 @@ test("a read that is no state of the store is told of", () => {
         [10, 11],
       ),
     ]),
-    /a serializable at revision 5 is no state/,
+    /serializable response at revision 5 does not match/,
   );
 });
 
-test("a linearizable read may not be stale", () => {
+test("pairViolations reports a stale linearizable read", () => {
   const stale = answered(
     read("read", [
       [a, "t1"],
@@ -122,10 +122,10 @@ test("a linearizable read may not be stale", () => {
     4,
     [10, 11],
   );
-  assert.match(found([{ ...stale, connection: "client 1" }]), /client 1: a read at 4 after an answer of 5/);
+  assert.match(found([{ ...stale, connection: "client 1" }]), /client 1: stale read at revision 4, after a response at revision 5/);
 });
 
-test("a serializable read may not go back on its connection", () => {
+test("pairViolations reports a serializable read whose revision decreases on one connection", () => {
   const back = answered(
     read("serializable", [
       [a, "t1"],
@@ -134,5 +134,5 @@ test("a serializable read may not go back on its connection", () => {
     4,
     [10, 11],
   );
-  assert.match(found([back]), /client 0: a serializable at 4 after one at 5/);
+  assert.match(found([back]), /client 0: serializable response at revision 4, after revision 5/);
 });

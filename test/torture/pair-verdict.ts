@@ -51,14 +51,14 @@ function wrongAnswers(answered: readonly Answered[], log: readonly SeenEvent[]):
     applyWhile((due) => (isChange ? due < revision : due <= revision));
     if (operation.kind !== "transaction") {
       if (!sameContents(operation.contents, state))
-        found.push(`a ${operation.kind} at revision ${revision} is no state of the store`);
+        found.push(`a ${operation.kind} response at revision ${revision} does not match the store's state`);
       continue;
     }
     const holds = [...operation.expected].every(([key, value]) => state.get(key) === value);
     if (holds !== operation.succeeded) found.push(`${operation.mark} at ${revision}: its comparisons were ${holds}`);
     applyWhile((due) => due <= revision);
     if (isChange && [...operation.changes].some(([key, value]) => state.get(key) !== value))
-      found.push(`lost: ${operation.mark} was acknowledged at revision ${revision}, which does not have it`);
+      found.push(`lost: ${operation.mark} was acknowledged at revision ${revision}, but its changes are missing`);
   }
   return found;
 }
@@ -84,7 +84,7 @@ function outOfTime(answered: readonly Answered[]): readonly string[] {
       for (let one = byEnd[ended]; one !== undefined && one.at < sentAt; one = byEnd[++ended])
         newest = Math.max(newest, one.revision);
       return revision < newest
-        ? [`${connection}: a ${operation.kind} at ${revision} after an answer of ${newest}`]
+        ? [`${connection}: stale ${operation.kind} at revision ${revision}, after a response at revision ${newest}`]
         : [];
     });
 }
@@ -95,6 +95,6 @@ function goneBack(answered: readonly Answered[]): readonly string[] {
   return answered.flatMap(({ connection, revision, operation }) => {
     const before = newest.get(connection) ?? 0;
     newest.set(connection, Math.max(before, revision));
-    return revision < before ? [`${connection}: a ${operation.kind} at ${revision} after one at ${before}`] : [];
+    return revision < before ? [`${connection}: ${operation.kind} response at revision ${revision}, after revision ${before}`] : [];
   });
 }

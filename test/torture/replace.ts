@@ -39,9 +39,9 @@ async function until<R extends Rpc>(
   [rpc, request]: readonly [R, RequestOf<R>],
 ): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
-  let answer = "nothing";
+  let answer = "no error";
   while (!isDone(await membersAt(url))) {
-    if (performance.now() > deadline) throw new Error(`${rpc} does not succeed: ${answer}`);
+    if (performance.now() > deadline) throw new Error(`${rpc} did not take effect in time: ${answer}`);
     const channel = await Channel.connect(url);
     const got = await callRpc(channel, rpc, request);
     channel.close();
@@ -57,7 +57,7 @@ async function membersAt(url: string): Promise<readonly Member[]> {
     const answer = await callRpc(channel, "MemberList", { linearizable: true });
     channel.close();
     if (answer.ok) return answer.response.members ?? [];
-    if (performance.now() > deadline) throw new Error(`the members of ${url}: ${answer.message}`);
+    if (performance.now() > deadline) throw new Error(`cannot list the members at ${url}: ${answer.message}`);
     await delay(100);
   }
 }

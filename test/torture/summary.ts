@@ -10,12 +10,12 @@ export function summary(result: TortureResult, options: TortureOptions): string 
   const { faults } = result;
   const { product, seed, hosts } = options;
   return [
-    `${product}, seed ${seed}, ${hosts === true ? "on hosts of their own" : "on loopback"}, ${result.seconds.toFixed(0)} s`,
+    `${product}, seed ${seed}, ${hosts === true ? "in network namespaces" : "on loopback"}, ${result.seconds.toFixed(0)} s`,
     `faults: ${faults.kills} kills (${faults.leaderKills} times the leader), ${faults.stops} stops, ${faults.partitions} ${hosts === true ? "network faults" : "partitions"}, ${faults.replacements} members replaced, ${faults.defragmentations} defragmentations`,
-    `operations: ${result.operations}, of them ${result.acknowledgedWrites} acknowledged writes and ${result.unknown} of unknown outcome`,
-    `transactions over several keys: ${result.transactions}; serializable reads: ${result.serializableReads}; leases: ${result.leases}`,
-    `compactions: ${result.compactions}, watchers told of them: ${result.gaps}; stores taken from the leader: ${result.storesTaken}`,
-    `watchers: ${result.watchStreams} streams, ${result.revisions} revisions, each told to each`,
+    `operations: ${result.operations}, including ${result.acknowledgedWrites} acknowledged writes and ${result.unknown} of unknown outcome`,
+    `multi-key transactions: ${result.transactions}; serializable reads: ${result.serializableReads}; leases: ${result.leases}`,
+    `compactions: ${result.compactions}; watches cancelled by a compaction: ${result.gaps}; snapshots installed: ${result.storesTaken}`,
+    `watchers: ${result.watchStreams} streams, ${result.revisions} revisions`,
     ...outageLines(result.outages),
     ...trialLines(result.trials),
     `violations: ${result.violations.length}`,

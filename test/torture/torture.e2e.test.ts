@@ -6,7 +6,7 @@ import { summary } from "./summary.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20_261_124);
 
-test("nothing acknowledged is lost when members are killed, stopped and cut off, with TLS and authentication on", {
+test("no acknowledged write is lost under random member faults, with TLS and authentication enabled", {
   timeout: 240_000,
 }, async (t) => {
   const options = { product: "keelson", seed, until: { kills: 1 }, clients: 8, secure: true } as const;

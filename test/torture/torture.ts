@@ -156,7 +156,7 @@ function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | u
   const reason = size < 2 ? "needs two members or more" : whyNoHosts();
   if (reason === undefined) return true;
   if (neededBy !== undefined) fail(`${neededBy} ${reason}`);
-  process.stderr.write(`torture: the members share loopback, because a network of hosts ${reason}\n`);
+  process.stderr.write(`torture: the members share loopback, because a virtual network ${reason}\n`);
   return false;
 }
 
@@ -173,11 +173,11 @@ function refuse(flags: readonly string[], circumstance: string): void {
 }
 
 function product(word: string): Product {
-  return PRODUCTS.find((one) => one === word) ?? fail(`"${word}": allowed are ${PRODUCTS.join(", ")}`);
+  return PRODUCTS.find((one) => one === word) ?? fail(`"${word}": expected one of ${PRODUCTS.join(", ")}`);
 }
 
 function positive(flag: string, text: string): number {
-  return /^[1-9]\d*$/.test(text) ? Number(text) : fail(`--${flag} ${text}: allowed is a number from 1`);
+  return /^[1-9]\d*$/.test(text) ? Number(text) : fail(`--${flag} ${text}: expected a positive integer`);
 }
 
 function fail(message: string): never {

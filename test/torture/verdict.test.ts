@@ -45,35 +45,35 @@ function evidence(): Evidence {
   };
 }
 
-test("sound evidence has no violations", () => {
+test("the torture checker accepts a valid history", () => {
   assert.deepEqual(violations(evidence()), []);
 });
 
-test("an acknowledged write that is not in the history is lost", () => {
+test("the torture checker reports an acknowledged write that is missing from the history", () => {
   const { marks, ...rest } = evidence();
   const lost = operation({ kind: "put", key: "key/2", value: "v7" }, [0, 1], { revision: 5 });
   const found = violations({ ...rest, marks: new Map([...marks, [lost, "v7"]]) });
-  assert.match(found.join("\n"), /lost: client was told that put v7 is at revision 5; it is nowhere/);
+  assert.match(found.join("\n"), /lost: put v7 by client was acknowledged at revision 5 \(in the history: none\)/);
 });
 
-test("a write that took effect twice is told of", () => {
+test("the torture checker reports a write that was applied twice", () => {
   const log = [put(2, "v1"), put(3, "v2"), put(4, "v3"), put(5, "v3")];
   assert.match(violations({ ...evidence(), watchers: [log] }).join("\n"), /v3 was written at revisions 4, 5/);
 });
 
-test("a watcher that misses an event, or has it twice, is told of", () => {
+test("the torture checker reports a missing or duplicate watch event", () => {
   const [log = []] = evidence().watchers;
   assert.match(violations({ ...evidence(), watchers: [log, log.toSpliced(1, 1)] }).join("\n"), /watcher 1: event 1/);
   const twice = [...log, put(4, "v3")];
   assert.match(violations({ ...evidence(), watchers: [log, twice] }).join("\n"), /revision 4/);
 });
 
-test("a member whose store is not the history's end is told of", () => {
+test("the torture checker reports a member whose final store does not match the history", () => {
   const stores = [new Map([[key, "v2"]])];
   assert.match(violations({ ...evidence(), stores }).join("\n"), /member 0: key\/1 is v2, should be v3/);
 });
 
-test("a stale read is not linearizable", () => {
+test("the torture checker reports a stale read as not linearizable", () => {
   const { history, ...rest } = evidence();
   const stale = operation({ kind: "get", key }, [8, 9], { output: "v1", revision: 2 });
   assert.match(violations({ ...rest, history: [...history, stale] }).join("\n"), /not linearizable/);
@@ -81,7 +81,7 @@ test("a stale read is not linearizable", () => {
   assert.match(violations({ ...rest, history: [...history, wrong] }).join("\n"), /not linearizable/);
 });
 
-test("a watcher that fell behind may miss what it was told to be compacted, and nothing else", () => {
+test("laggingWatcherViolations allows a watcher to miss only revisions that were reported as compacted", () => {
   const log = [put(2, "v1"), put(3, "v2"), put(4, "v3"), put(5, "v4")];
   const napper = { events: [put(2, "v1"), put(5, "v4")], gaps: [{ from: 3, to: 4 }] };
   assert.deepEqual(laggingWatcherViolations(napper, log, 4), []);
@@ -90,9 +90,9 @@ test("a watcher that fell behind may miss what it was told to be compacted, and 
     laggingWatcherViolations({ ...napper, gaps: [{ from: 3, to: 3 }] }, log, 4).join(),
     /event 1 should be 4 put/,
   );
-  assert.match(laggingWatcherViolations(napper, log, 3).join(), /told that 4 is compacted; at most 3 is/);
+  assert.match(laggingWatcherViolations(napper, log, 3).join(), /compacted at 4 \(highest compaction: 3\)/);
   const needless = { events: log, gaps: [{ from: 6, to: 4 }] };
-  assert.match(laggingWatcherViolations(needless, log, 4).join(), /asked from 6 on, it was told that 4 is compacted/);
+  assert.match(laggingWatcherViolations(needless, log, 4).join(), /from revision 6 was cancelled as compacted at 4/);
   assert.match(
     laggingWatcherViolations({ ...napper, events: [...napper.events, put(5, "v4")] }, log, 4).join(),
     /event 2/,

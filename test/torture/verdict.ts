@@ -57,7 +57,7 @@ export function laggingWatcherViolations(
   const due = log.filter(({ revision }) => !isLost(revision));
   return [
     ...wrong.map(
-      ({ from, to }) => `asked from ${from} on, it was told that ${to} is compacted; at most ${compacted} is`,
+      ({ from, to }) => `a watch from revision ${from} was cancelled as compacted at ${to} (highest compaction: ${compacted})`,
     ),
     ...eventsDifferFrom(due, events),
   ].slice(0, 5);
@@ -74,9 +74,10 @@ function lostOrTwice({ marks }: Evidence, log: readonly SeenEvent[]): readonly s
   }
   for (const [{ returned, process, input }, mark] of marks) {
     if (returned === undefined || revisions.get(mark)?.includes(returned.revision ?? 0) === true) continue;
-    const where = revisions.get(mark)?.join() ?? "nowhere";
+    const where = revisions.get(mark)?.join() ?? "none";
     found.push(
-      `lost: ${process} was told that ${input.kind} ${mark} is at revision ${returned.revision}; it is ${where}`,
+      `lost: ${input.kind} ${mark} by ${process} was acknowledged at revision ${returned.revision} ` +
+        `(in the history: ${where})`,
     );
   }
   return found.slice(0, 10);

@@ -13,7 +13,7 @@ function violates(failure: Failure, allowance: Allowance = FAILOVER, etcdctlFail
   return classify([failure], { allowances: [allowance], etcdctlMayFail }).violations.length > 0;
 }
 
-test("a call may fail only if it was in flight during the failover", () => {
+test("the availability checker allows a failed call only if it overlapped the failover", () => {
   const calls = [put(10, 99), put(90, 110), put(199, 5000), put(201, 210)];
   assert.deepEqual(
     calls.map((call) => violates(call)),
@@ -21,17 +21,17 @@ test("a call may fail only if it was in flight during the failover", () => {
   );
 });
 
-test("an alarm allows only its own error", () => {
+test("during an alarm, the availability checker allows only that alarm's error", () => {
   const alarm = { ...FAILOVER, error: /space exceeded/ };
   assert.equal(violates(put(150, 160, "database space exceeded"), alarm), false);
   assert.equal(violates(put(150, 160), alarm), true);
 });
 
-test("watches and leases must survive a failover", () => {
+test("the availability checker reports a lease that expired during a failover", () => {
   assert.equal(violates({ client: "etcdctl", activity: "lease", message: "expired" }), true);
 });
 
-test("a case in which etcdctl also fails on etcd excuses no later call, no call of our client and no missed event", () => {
+test("the etcdctlMayFail exemption does not cover later calls, Keelson's client or missed watch events", () => {
   assert.equal(violates(put(300, 310), FAILOVER, true), false);
   assert.equal(violates(put(401, 410), FAILOVER, true), true);
   assert.equal(violates({ ...put(300, 310), client: "keelson" }, FAILOVER, true), true);

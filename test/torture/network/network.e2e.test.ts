@@ -17,8 +17,8 @@ import { runPlantedFault } from "./planted-fault.ts";
 const seed = Number(process.env["KEELSON_SEED"] ?? 20_261_226);
 const TORTURE = path.resolve(import.meta.dirname, "../torture.ts");
 
-describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurrency: 2, timeout: 600_000 }, () => {
-  test("one network fault of each family breaks no promise, and service returns to every client", async (t) => {
+describe("network fault injection", { skip: whyNoHosts() ?? false, concurrency: 2, timeout: 600_000 }, () => {
+  test("one network fault from each family causes no violation, and every client recovers", async (t) => {
     const until = { networkFaults: Object.keys(FAMILIES).length };
     const options = { product: "keelson", seed, until, hosts: true, clients: 4, secure: true } as const;
     const result = await torture(options);
@@ -29,13 +29,13 @@ describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurr
     assert.ok(result.acknowledgedWrites > 0 && result.transactions > 0 && result.leases > 0, text);
   });
 
-  test("a fault without effect, and service that doesn't return, are violations", async () => {
+  test("runTrial reports a fault that has no effect, and a cluster that does not recover", async () => {
     const { violations } = await runPlantedFault({}, () => {});
     assert.equal(violations[0], "planted: no effect in 1 s: drop");
     assert.match(violations[1] ?? "", /^planted: no service after healing in 1 s: m1, m2, the typed client .* etcd3$/);
   });
 
-  test("kill -9 of a run leaves no process and no file", async (t) => {
+  test("killing the torture test with SIGKILL leaves no processes or files behind", async (t) => {
     const directory = temporaryDirectory();
     const run = spawn(process.execPath, [TORTURE, "--network-faults", "9", "--size", "2", "--verbose"], {
       env: { ...process.env, TMPDIR: directory },
@@ -55,7 +55,7 @@ describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurr
     assert.deepEqual(readdirSync(directory), []);
   });
 
-  test("--network-faults is refused with the reason where nft fails", () => {
+  test("--network-faults exits with an explanation if nft fails", () => {
     const directory = temporaryDirectory();
     writeFileSync(path.join(directory, "nft"), "#!/bin/sh\necho 'nft: unsupported' >&2; exit 1", { mode: 0o755 });
     const env = { ...process.env, PATH: `${directory}:${process.env["PATH"]}` };
@@ -68,7 +68,7 @@ describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurr
   });
 });
 
-test("a program that isn't on a hub gets no access to its network", () => {
+test("Network.fromHub throws in a process that was not started by spawnOnHub", () => {
   assert.throws(() => Network.fromHub(), /only in the namespaces of spawnOnHub/);
 });
 

@@ -25,7 +25,7 @@ export class Contents {
   /** Applies the next event of the history. */
   apply({ revision, key, value }: SeenEvent): void {
     if (revision > this.#revision && this.#sum !== 0)
-      this.#onViolation(`half a transaction: at revision ${this.#revision} the accounts hold ${this.#sum}`);
+      this.#onViolation(`partial transaction: at revision ${this.#revision}, the accounts sum to ${this.#sum}`);
     this.#revision = revision;
     if (![OWN, COUNTER, ACCOUNT, GUARDED].some((family) => key.startsWith(family))) return;
     const before = numberOf(this.values.get(key));

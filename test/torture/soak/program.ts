@@ -97,8 +97,8 @@ export class Program {
     try {
       const { header, kvs } = await this.#client.get(`${OWN}${this.#number}`);
       counts.reads++;
-      if (header.revision < newest) onViolation(`${this.doing} is of revision ${header.revision}, after ${newest}`);
-      if ((kvs[0]?.modRevision ?? 0) < this.#ownRevision) onViolation(`${this.doing} lacks ${this.#ownRevision}`);
+      if (header.revision < newest) onViolation(`${this.doing} returned stale revision ${header.revision} (expected ${newest} or later)`);
+      if ((kvs[0]?.modRevision ?? 0) < this.#ownRevision) onViolation(`${this.doing} missed its own write at revision ${this.#ownRevision}`);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       counts.failedReads++;
@@ -203,7 +203,7 @@ export class Program {
       try {
         for await (const { events } of this.#client.watch(key, { startRevision })) {
           for (const { kv } of events) {
-            if (kv.version !== version + 1) onViolation(`${key}: version ${kv.version} was watched after ${version}`);
+            if (kv.version !== version + 1) onViolation(`${key}: version ${kv.version} arrived after ${version}`);
             version = kv.version;
             startRevision = kv.modRevision + 1;
           }

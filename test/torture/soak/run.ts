@@ -152,14 +152,14 @@ class Load {
     const programs = this.#programs.map((program) => ({ program, stopped: program.stop().then(() => true) }));
     const late = delay(END_MS, false, { ref: false });
     for (const { program, stopped } of programs)
-      if (!(await Promise.race([stopped, late]))) this.#onViolation(`never ends: ${program.doing}`);
+      if (!(await Promise.race([stopped, late]))) this.#onViolation(`a call did not finish: ${program.doing}`);
     await this.#compactor.stop();
     await using client = new Client({ endpoints: this.#endpoints });
     const { header, kvs } = await client.get("", { prefix: true });
     const deadline = performance.now() + END_MS;
     while (this.#history.revision < header.revision && performance.now() < deadline) await delay(20);
     if (this.#history.revision < header.revision)
-      this.#onViolation(`a watcher came to revision ${this.#history.revision}, not to ${header.revision}`);
+      this.#onViolation(`a watcher stopped at revision ${this.#history.revision} instead of ${header.revision}`);
     for (const watcher of this.#watchers) watcher.close();
     for (const what of this.#writes.lost()) this.#onViolation(what);
     const stored = new Map(kvs.map(({ keyText, text }) => [keyText, text]));

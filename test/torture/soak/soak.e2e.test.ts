@@ -10,7 +10,7 @@ import { Writes } from "./writes.ts";
 
 const put = (revision: number, key: string, value = "v"): SeenEvent => ({ type: "put", revision, key, value });
 
-test("a write that is lost, made twice, or made though it was refused is found", () => {
+test("the soak checker detects lost writes, duplicate writes and rejected writes that were applied", () => {
   const found: string[] = [];
   const writes = new Writes((what) => found.push(what));
   for (const mark of ["good", "late", "lost", "twice", "refused", "elsewhere"]) writes.sent(mark);
@@ -34,7 +34,7 @@ test("a write that is lost, made twice, or made though it was refused is found",
   );
 });
 
-test("a watcher that is told an event twice, late or never is found", () => {
+test("the soak checker detects duplicate, reordered and missing watch events", () => {
   const told = (...events: readonly SeenEvent[]): readonly string[] => {
     const found: string[] = [];
     const history = new History({ watchers: 2, onEvent: () => {}, onViolation: (what) => found.push(what) });
@@ -51,7 +51,7 @@ test("a watcher that is told an event twice, late or never is found", () => {
   assert.equal(told(put(3000, "a"), put(3000, "b"), put(3001, "a"), put(2999, "a")).length, 1);
 });
 
-test("a change that is lost, half a transaction, and a write by a client that had lost the lock are found", () => {
+test("the soak checker detects a lost update, a partial transaction and a write with a stale fencing token", () => {
   const found: string[] = [];
   const contents = new Contents((what) => found.push(what));
   const events = [
@@ -67,7 +67,7 @@ test("a change that is lost, half a transaction, and a write by a client that ha
   assert.equal(found.length, 3, found.join("\n"));
 });
 
-test("programs keep their data, locks and watches while members die, hang and are cut off", {
+test("clients keep their data, locks and watches while members are killed, paused and partitioned", {
   timeout: 280_000,
 }, async (t) => {
   const options = {

@@ -18,7 +18,7 @@ const began = performance.now();
 let lines = 0;
 const options = {
   product:
-    PRODUCTS.find((one) => one === values.product) ?? fail(`--product ${values.product}: allowed are ${PRODUCTS}`),
+    PRODUCTS.find((one) => one === values.product) ?? fail(`--product ${values.product}: expected one of ${PRODUCTS}`),
   seconds: 60 * positive("minutes", values.minutes),
   programs: positive("programs", values.programs),
   seed: positive("seed", values.seed),
@@ -36,7 +36,7 @@ if (result.violations.length > 0) process.exitCode = 1;
 
 function positive(flag: string, text: string): number {
   const number = Number(text);
-  return number > 0 && Number.isFinite(number) ? number : fail(`--${flag} ${text}: allowed is a number above 0`);
+  return number > 0 && Number.isFinite(number) ? number : fail(`--${flag} ${text}: expected a positive number`);
 }
 
 function fail(message: string): never {

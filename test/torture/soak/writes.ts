@@ -42,7 +42,7 @@ export class Writes {
   refused(mark: string): void {
     this.counts.refused++;
     const seenAt = this.#pending.get(mark)?.seenAt;
-    if (seenAt !== undefined) this.#onViolation(`${mark} was refused, and applied at revision ${seenAt}`);
+    if (seenAt !== undefined) this.#onViolation(`${mark} was rejected, but applied at revision ${seenAt}`);
     this.#pending.delete(mark);
   }
 
@@ -50,7 +50,7 @@ export class Writes {
   seen(mark: string, revision: number): void {
     const write = this.#pending.get(mark);
     if (write === undefined || write.seenAt !== undefined) {
-      this.#onViolation(`${mark} was applied at revision ${revision}, after it was applied or refused before`);
+      this.#onViolation(`${mark} was applied at revision ${revision}, but was already applied or rejected`);
       return;
     }
     write.seenAt = revision;
@@ -73,6 +73,6 @@ export class Writes {
   #compare(mark: string, { revision, seenAt }: Write): void {
     this.#pending.delete(mark);
     if (revision !== undefined && revision !== seenAt)
-      this.#onViolation(`${mark} was acknowledged at revision ${revision}, and is at ${seenAt}`);
+      this.#onViolation(`${mark} was acknowledged at revision ${revision}, but applied at ${seenAt}`);
   }
 }

@@ -64,7 +64,7 @@ async function copySettings(site: Site): Promise<void> {
   await delay(CHANCE_MS);
   original.start();
   await site.recovery();
-  if (await copy.isReady()) site.violations.add(`a copy of the settings of ${original.name} is ready`);
+  if (await copy.isReady()) site.violations.add(`a second pod with the settings of ${original.name} became ready`);
 }
 
 /**
@@ -91,7 +91,7 @@ async function reuseAddress(site: Site): Promise<void> {
   await using staging = site.createPod({ name: "staging", slot });
   staging.extraFlags = ["--initial-cluster-token=staging"];
   staging.start();
-  const keys = await site.until("the new cluster begins", () => staging.count(KEPT));
+  const keys = await site.until("the new cluster starts", () => staging.count(KEPT));
   if (keys > 0) site.violations.add(`a new cluster at a reused address serves ${keys} keys of production`);
 }
 
@@ -122,7 +122,7 @@ async function forceByMistake(site: Site): Promise<void> {
   const exits = pod.exits.length;
   pod.extraFlags = ["--force-new-cluster"];
   pod.start();
-  await site.until(`${pod.name} refuses the flag`, () => pod.exits.slice(exits).includes(2));
+  await site.until(`${pod.name} rejects the flag`, () => pod.exits.slice(exits).includes(2));
   pod.extraFlags = [];
 }
 

@@ -38,7 +38,7 @@ export async function mountLogsLate(site: Site): Promise<void> {
     return { pod, disk, logged: pod.log.length };
   });
   for (const pod of site.pods) pod.start();
-  await site.until("the members miss their logs", () =>
+  await site.until("the members report their missing WALs", () =>
     disks.every(({ pod, logged }) => pod.log.includes("if its disk is not mounted yet", logged)),
   );
   await delay(CHANCE_MS);

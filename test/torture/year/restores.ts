@@ -36,12 +36,12 @@ export async function restoreNewestLast(site: Site): Promise<void> {
 
   const logged = newest.log.length;
   newest.start();
-  const [, command = "", id] = await site.until(`${newest.name} reports its fork`, async () => {
+  const [, command = "", id] = await site.until(`${newest.name} reports its diverged log`, async () => {
     await judgeForked(site, newest);
     return PRINTED_REMOVAL.exec(newest.log.slice(logged)) ?? false;
   });
   const noticedMs = performance.now();
-  await site.until("a person notices", async () => {
+  await site.until("the operator's reaction time has passed", async () => {
     await judgeForked(site, newest);
     return performance.now() > noticedMs + CHANCE_MS;
   });
@@ -50,7 +50,7 @@ export async function restoreNewestLast(site: Site): Promise<void> {
   await site.runAsPerson(command, others);
   await site.until(`${newest.name} has joined again`, () => newest.isReady());
   const copy = `${newest.layout.member}.forked-${id}`;
-  assert.ok(segmentWith(path.join(copy, "wal"), onlyInNewest), `${copy} lacks a write that only it had`);
+  assert.ok(segmentWith(path.join(copy, "wal"), onlyInNewest), `${copy} lacks the newest snapshot's last write`);
 }
 
 /**
@@ -83,6 +83,6 @@ async function restoreAll(site: Site): Promise<void> {
 
 async function judgeForked({ violations }: Site, pod: Pod): Promise<void> {
   const [isReady, count] = await Promise.all([pod.isReady(), pod.count(KEPT).catch(() => undefined)]);
-  if (isReady) violations.add(`${pod.name} is ready, although its log has forked`);
-  if (count !== undefined) violations.add(`${pod.name} answers a linearizable read, although its log has forked`);
+  if (isReady) violations.add(`${pod.name} is ready, although its log has diverged`);
+  if (count !== undefined) violations.add(`${pod.name} serves a linearizable read, although its log has diverged`);
 }

@@ -133,7 +133,7 @@ export function judgeSideEffects({ pods, replaced, writers, violations }: Site, 
     if (statuses.length > 0 && event?.causesExits !== true) violations.add(`${when}, ${name} exited: ${statuses}`);
   }
   if (writers.refusedForSpace > 0 && event?.name !== FULL_QUOTA)
-    violations.add(`${when}, ${writers.refusedForSpace} writes met NOSPACE, although the live keys fit`);
+    violations.add(`${when}, ${writers.refusedForSpace} writes failed with NOSPACE, although the live keys fit`);
   writers.refusedForSpace = 0;
 }
 
@@ -150,12 +150,12 @@ export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOption
     `seed ${seed}: ${played.length} events in ${Math.round(seconds)} s`,
     `acknowledged: ${inMib(writtenBytes)}, ${(writtenBytes / quotaBytes).toFixed(1)} times the quota`,
     ...names.map((name) => `  ${name}: ${timesOf(name)}`),
-    `taken back by restores: ${result.takenBack} acknowledged writes`,
+    `rolled back by restores: ${result.takenBack} acknowledged writes`,
     `commands of a person: ${result.commands.length}`,
     ...result.commands.map((command) => `  ${command}`),
     levelOf("memory"),
     levelOf("disk"),
-    `moved aside by repairs: ${inMib(result.bytesAside)}`,
+    `quarantined by repairs: ${inMib(result.bytesAside)}`,
     ...violationLines(result),
   ].join("\n");
 }

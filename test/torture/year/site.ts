@@ -154,13 +154,13 @@ export class Site implements AsyncDisposable {
   /** Waits until all pods are ready voters of one cluster without alarms, and checks that each has all KEPT keys. */
   async recovery(): Promise<void> {
     const key = base64(`${KEPT}${this.#keptKeys + 1}`);
-    await this.until("service has returned", async () => {
+    await this.until("the cluster has recovered", async () => {
       for (const pod of this.pods) await this.#requireSound(pod);
       for (const pod of this.pods) await pod.call("kv/put", { key });
     });
     this.#keptKeys++;
     for (const pod of this.pods) {
-      const count = await this.until(`${pod.name} answers a read`, () => pod.count(KEPT));
+      const count = await this.until(`${pod.name} serves a read`, () => pod.count(KEPT));
       if (count !== this.#keptKeys)
         this.violations.add(`${pod.name} has ${count} of ${this.#keptKeys} acknowledged keys`);
     }

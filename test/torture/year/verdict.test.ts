@@ -10,21 +10,21 @@ import { counterFault } from "./writers.ts";
 
 const MIB = 1024 * 1024;
 
-test("a counter may only have advanced by a write whose outcome is unknown", () => {
+test("counterFault accepts an unexpected increment only after a write with an unknown outcome", () => {
   assert.equal(counterFault({ known: 7, isInDoubt: true }, 8), undefined);
   assert.match(counterFault({ known: 7, isInDoubt: true }, 6) ?? "", /is lost/);
   assert.match(counterFault({ known: 7, isInDoubt: true }, 9) ?? "", /not written/);
   assert.match(counterFault({ known: 7, isInDoubt: false }, 8) ?? "", /not written/);
 });
 
-test("a restore may take back only the writes after its snapshot", () => {
+test("after a restore, counterFault accepts the loss of only those writes that followed the snapshot", () => {
   const counter = { known: 7, isInDoubt: true, restored: 4 };
   for (const stored of [4, 6, 8]) assert.equal(counterFault(counter, stored), undefined);
   assert.match(counterFault(counter, 3) ?? "", /is lost/);
   assert.match(counterFault(counter, 9) ?? "", /not written/);
 });
 
-test("a sawtooth is level; a leak and a peak are not", () => {
+test("levelViolations accepts sawtooth memory usage, but reports a leak or a spike", () => {
   const judge = (mibAt: (at: number) => number): string => {
     const levels = Array.from({ length: 90 }, (_, at) => ({ memory: mibAt(at) * MIB, disk: 50 * MIB }));
     return levelViolations(levels, MIB).join();
@@ -43,7 +43,7 @@ test("a sawtooth is level; a leak and a peak are not", () => {
   );
 });
 
-test("the pods have the chart's flags", () => {
+test("the simulated pods use the same flags as the Helm chart", () => {
   const template = readFileSync(path.join(ROOT, "deploy/chart/templates/_member.tpl"), "utf8");
   for (const flag of CHART_FLAGS) assert.ok(template.includes(flag.replace(/=if-new$/, "")), flag);
 });

@@ -30,7 +30,7 @@ export type Counts = ReadonlyMap<string, number>;
  * Checks the count that a failed compare-and-set has found. Returns the violation, or undefined if the count is valid.
  */
 export function counterFault({ known, isInDoubt, restored = known }: Counter, stored: number): string | undefined {
-  if (stored < restored) return `an acknowledged write is lost: the count is ${stored}, after ${restored}`;
+  if (stored < restored) return `an acknowledged write is lost: the count is ${stored}, expected at least ${restored}`;
   if (stored < known) return undefined;
   return isInDoubt && stored === known + 1 ? undefined : `the count is ${stored}, which was not written after ${known}`;
 }

@@ -6,7 +6,7 @@ import { eventsNamed, year, yearSummary } from "./run.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 1);
 
-test("service returns by itself after full disks, a full quota and a flipped bit, and nothing is lost", {
+test("the cluster recovers automatically from full disks, a full quota and a flipped bit, without data loss", {
   skip: skipWithoutNamespaces(),
   timeout: 300_000,
 }, async (t) => {
