@@ -15,7 +15,7 @@ const skip = skipWithout("etcd", "etcdctl");
 const [ROOT, ANN] = ["--user=root:first", "--user=ann:second"];
 
 /** Returns a Keelson process with the same flags and data directory as the given etcd member. */
-function succeeded({ name, clientUrl, logFile, flags }: MemberProcess): MemberProcess {
+function asKeelson({ name, clientUrl, logFile, flags }: MemberProcess): MemberProcess {
   return new MemberProcess({ product: "keelson", name, clientUrl, logFile, flags });
 }
 
@@ -63,7 +63,7 @@ const hashOf = async (ctl: Etcdctl): Promise<string> =>
 
 test("Keelson opens a single-member etcd directory with its keys, history, leases, users and IDs", { skip }, async () => {
   const cluster = await Cluster.start({ product: "etcd", flags: ["--bcrypt-cost=4"] });
-  const successor = succeeded(cluster.member(0));
+  const successor = asKeelson(cluster.member(0));
   try {
     const ctl = new Etcdctl(cluster);
     const { lease } = await fill(cluster.endpoints);
@@ -106,7 +106,7 @@ test("an etcd directory whose last writes are only in the WAL is rejected until 
   const cluster = await Cluster.start({ product: "etcd", flags });
   const [member] = cluster.members;
   assert.ok(member !== undefined);
-  const successor = succeeded(member);
+  const successor = asKeelson(member);
   try {
     const ctl = new Etcdctl(cluster);
     await ctl.prints("put", "last", "write");
@@ -184,7 +184,7 @@ test("Keelson opens an etcd directory without its .snap files and its first WAL 
   }
   await etcd.stop();
   for (const file of [...filesOf("wal/*.wal").slice(0, 1), ...filesOf("snap/*.snap")]) rmSync(file);
-  const successor = succeeded(etcd);
+  const successor = asKeelson(etcd);
   t.after(() => successor.kill());
   successor.start();
   await successor.ready();
@@ -201,7 +201,7 @@ test("opening an etcd directory ignores membership changes that etcd rejected", 
   await ctl.fails("member", "add", "after", `--peer-urls=${peerUrl}`);
   await ctl.fails("member", "update", "1234", "--peer-urls=http://127.0.0.1:1");
   await cluster.member(0).stop();
-  const successor = succeeded(cluster.member(0));
+  const successor = asKeelson(cluster.member(0));
   try {
     successor.start();
     await successor.ready();

@@ -24,7 +24,7 @@ interface Spelling {
 }
 
 /** The settings of a member that listens and has its peers on 127.0.0.1. */
-function drawSettings(random: Prng, directory: string, ports: readonly number[]): Settings {
+function randomSettings(random: Prng, directory: string, ports: readonly number[]): Settings {
   const urlAt = (at: number): string => `${random.pick(["http", "http", "HTTP"])}://127.0.0.1:${ports[at]}`;
   const listOf = (...elements: string[]): string => elements.join(random.pick([",", ", "]));
   const members = [`a=${random.pick(["", " "])}${urlAt(0)}`, `b=${urlAt(1)}`];
@@ -113,7 +113,7 @@ async function compare(program: string, seed: number): Promise<boolean> {
   const random = new Prng(seed);
   const directory = temporaryDirectory();
   const file = path.join(directory, "member.yaml");
-  const settings = drawSettings(random, directory, await freePorts(4));
+  const settings = randomSettings(random, directory, await freePorts(4));
   const spelling = seed % 2 === 0 ? asWordsAndVariables(random, settings) : asFile(random, settings, file);
   try {
     writeFileSync(file, spelling.file);

@@ -5,7 +5,7 @@ import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { earlyExpiries, wrongHolders } from "./lock-verdict.ts";
 import type { LeaseRecord } from "./locks.ts";
 
-const lease: LeaseRecord = { key: "lock/1", ttlMs: 3000, renewedAt: 1000, isGivenBack: false, expiredAt: undefined };
+const lease: LeaseRecord = { key: "lock/1", ttlMs: 3000, renewedAt: 1000, isRevokeRequested: false, expiredAt: undefined };
 const put = (revision: number, key: string, value = "waits"): SeenEvent => ({ revision, type: "put", key, value });
 const remove = (revision: number, key: string): SeenEvent => ({ revision, type: "delete", key, value: "" });
 
@@ -22,7 +22,7 @@ test("earlyExpiries reports a keep-alive that found no lease before the TTL elap
 
 test("earlyExpiries ignores a lease that its client revoked", () => {
   const log = [put(2, "lock/1"), remove(3, "lock/1")];
-  assert.deepEqual(earlyExpiries([{ ...lease, isGivenBack: true }], log, new Map([[3, 1500]])), []);
+  assert.deepEqual(earlyExpiries([{ ...lease, isRevokeRequested: true }], log, new Map([[3, 1500]])), []);
 });
 
 test("wrongHolders reports a guarded write by a client that is not first in the lock's queue", () => {

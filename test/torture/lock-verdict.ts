@@ -14,7 +14,7 @@ export function earlyExpiries(
   log: readonly SeenEvent[],
   seenAt: ReadonlyMap<number, number>,
 ): readonly string[] {
-  const kept = leases.filter(({ isGivenBack }) => !isGivenBack);
+  const kept = leases.filter(({ isRevokeRequested }) => !isRevokeRequested);
   const keys = kept.map(({ key, renewedAt, ttlMs, expiredAt }) => ({ key, lastsUntil: renewedAt + ttlMs, expiredAt }));
   return earlyDeletions(keys, log, seenAt);
 }

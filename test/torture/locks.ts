@@ -19,7 +19,7 @@ export interface LeaseRecord {
   /** When the last acknowledged renewal, or the grant, was sent. */
   renewedAt: number;
   /** Whether the client tried to revoke the lease, after which the key may be deleted at any time. */
-  isGivenBack: boolean;
+  isRevokeRequested: boolean;
   /** When the server first reported that the lease does not exist. */
   expiredAt: number | undefined;
 }
@@ -79,7 +79,7 @@ export class LockLoad {
     const put = await callRpc(channel, "Put", { key, value: "waits", lease: id }, { timeoutMs });
     if (!put.ok) return undefined;
     const ttlMs = 1000 * Number(granted.response.TTL ?? 0);
-    const record: LeaseRecord = { key, ttlMs, renewedAt: sentAt, isGivenBack: false, expiredAt: undefined };
+    const record: LeaseRecord = { key, ttlMs, renewedAt: sentAt, isRevokeRequested: false, expiredAt: undefined };
     this.leases.push(record);
     return { id, record, createRevision: Number(put.response.header?.revision ?? 0) };
   }
@@ -98,7 +98,7 @@ export class LockLoad {
     }
     if (this.#stopped || prng.chance(0.4)) return;
     const channel = await connection.channel();
-    record.isGivenBack = true;
+    record.isRevokeRequested = true;
     if (channel !== undefined) await callRpc(channel, "LeaseRevoke", { ID: id }, { timeoutMs });
   }
 

@@ -15,11 +15,11 @@ const EXPIRY_MS = 30_000;
 
 /** Returns all violations of a run. The clients must already have stopped. */
 export async function verdictOf(cluster: Cluster, workload: Workload): Promise<readonly string[]> {
-  const { load, locks, pairs, compactor, watchers, nappers } = workload;
+  const { load, locks, pairs, compactor, watchers, laggingWatchers } = workload;
   const forgotten = await leasesThatStay(cluster);
   const ends = await Promise.all(cluster.members.map(({ clientUrl }) => contentsOf(clientUrl)));
   const last = Math.max(...ends.map(({ revision }) => revision));
-  const late = await lateWatchers([...watchers, ...nappers], last);
+  const late = await lateWatchers([...watchers, ...laggingWatchers], last);
   const log = watchers.map(({ events }) => events).sort((left, right) => right.length - left.length)[0] ?? [];
   const stores = ends.map(({ values }) => values);
   const evidence = { history: load.history, marks: load.marks, watchers: watchers.map(({ events }) => events), stores };
@@ -27,8 +27,8 @@ export async function verdictOf(cluster: Cluster, workload: Workload): Promise<r
     ...forgotten,
     ...late,
     ...violations(evidence),
-    ...nappers.flatMap((napper, index) =>
-      laggingWatcherViolations(napper, log, compactor.asked).map((what) => `lagging watcher ${index}: ${what}`),
+    ...laggingWatchers.flatMap((lagging, index) =>
+      laggingWatcherViolations(lagging, log, compactor.asked).map((what) => `lagging watcher ${index}: ${what}`),
     ),
     ...earlyExpiries(locks.leases, log, seenFirst(watchers)),
     ...wrongHolders(log),

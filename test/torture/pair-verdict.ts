@@ -9,7 +9,7 @@ export function pairViolations(
   sent: ReadonlyMap<string, Transaction["changes"]>,
   log: readonly SeenEvent[],
 ): readonly string[] {
-  return [...torn(sent, log), ...wrongAnswers(answered, log), ...outOfTime(answered), ...goneBack(answered)].slice(
+  return [...torn(sent, log), ...wrongAnswers(answered, log), ...staleResponses(answered), ...decreasingRevisions(answered)].slice(
     0,
     10,
   );
@@ -73,7 +73,7 @@ function sameContents(left: Contents, right: Contents): boolean {
 }
 
 /** Checks real-time order: a request must see every revision returned before it was sent, unless it is serializable. */
-function outOfTime(answered: readonly Answered[]): readonly string[] {
+function staleResponses(answered: readonly Answered[]): readonly string[] {
   const strict = answered.filter(({ operation }) => operation.kind !== "serializable");
   const byEnd = strict.toSorted((left, right) => left.at - right.at);
   let ended = 0;
@@ -90,7 +90,7 @@ function outOfTime(answered: readonly Answered[]): readonly string[] {
 }
 
 /** Checks that revisions never decrease on a single connection. */
-function goneBack(answered: readonly Answered[]): readonly string[] {
+function decreasingRevisions(answered: readonly Answered[]): readonly string[] {
   const newest = new Map<string, number>();
   return answered.flatMap(({ connection, revision, operation }) => {
     const before = newest.get(connection) ?? 0;

@@ -8,7 +8,7 @@ import type { Product } from "../support/cluster/member-process.ts";
 import { Channel } from "../support/wire/channel.ts";
 import { callRpc } from "../support/wire/rpcs.ts";
 import { type FaultCounts, makeFaults, makeNetworkFaults } from "./faults.ts";
-import { drawFaults } from "./network/catalogue.ts";
+import { randomFaults } from "./network/catalogue.ts";
 import { Hosts } from "./network/hosts.ts";
 import { hubJob } from "./network/hub-job.ts";
 import { addressesOf, runTrial, type Trial } from "./network/trial.ts";
@@ -47,7 +47,7 @@ export interface TortureResult {
   /**
    * The number of snapshots that members installed from the leader. Always 0 for etcd, which logs a different message.
    */
-  readonly storesTaken: number;
+  readonly snapshotsInstalled: number;
   readonly revisions: number;
   readonly watchStreams: number;
   readonly seconds: number;
@@ -110,7 +110,7 @@ async function tortureOn(
     };
     const trials: Trial[] = [];
     const prng = new Prng(`torture/${seed}/faults`);
-    const networkFaults = drawFaults(new Prng(`torture/${seed}/network`));
+    const networkFaults = randomFaults(new Prng(`torture/${seed}/network`));
     const impair = async (own: Hosts): Promise<void> => {
       const fault = networkFaults.next().value;
       onProgress(fault.name);
@@ -128,7 +128,7 @@ async function tortureOn(
     const seconds = (performance.now() - began) / 1000;
     const violations = [...trials.flatMap((trial) => trial.violations), ...(await verdictOf(cluster, workload))];
     isSound = violations.length === 0;
-    const { load, pairs, locks, compactor, watchers, nappers } = workload;
+    const { load, pairs, locks, compactor, watchers, laggingWatchers } = workload;
     return {
       faults,
       operations: load.history.length,
@@ -138,10 +138,10 @@ async function tortureOn(
       serializableReads: pairs.answered.filter(({ operation }) => operation.kind === "serializable").length,
       leases: locks.leases.length,
       compactions: compactor.acknowledged,
-      gaps: nappers.reduce((sum, { gaps }) => sum + gaps.length, 0),
-      storesTaken: storesTaken(cluster),
+      gaps: laggingWatchers.reduce((sum, { gaps }) => sum + gaps.length, 0),
+      snapshotsInstalled: snapshotsInstalled(cluster),
       revisions: Math.max(...watchers.map(({ revision }) => revision)),
-      watchStreams: [...watchers, ...nappers].reduce((sum, { streams }) => sum + streams, 0),
+      watchStreams: [...watchers, ...laggingWatchers].reduce((sum, { streams }) => sum + streams, 0),
       seconds,
       outages: outagesByKind(made, load.acknowledged),
       trials,
@@ -169,7 +169,7 @@ async function turnOnAuthentication(cluster: Cluster): Promise<void> {
   if (refused !== undefined) throw new Error(`authentication can't be turned on: ${JSON.stringify(refused)}`);
 }
 
-function storesTaken(cluster: Cluster): number {
+function snapshotsInstalled(cluster: Cluster): number {
   return cluster.members
     .map(({ logFile }) => readFileSync(logFile, "utf8").split("installed a snapshot from the leader").length - 1)
     .reduce((sum, count) => sum + count, 0);

@@ -14,7 +14,7 @@ export function summary(result: TortureResult, options: TortureOptions): string 
     `faults: ${faults.kills} kills (${faults.leaderKills} times the leader), ${faults.stops} stops, ${faults.partitions} ${hosts === true ? "network faults" : "partitions"}, ${faults.replacements} members replaced, ${faults.defragmentations} defragmentations`,
     `operations: ${result.operations}, including ${result.acknowledgedWrites} acknowledged writes and ${result.unknown} of unknown outcome`,
     `multi-key transactions: ${result.transactions}; serializable reads: ${result.serializableReads}; leases: ${result.leases}`,
-    `compactions: ${result.compactions}; watches cancelled by a compaction: ${result.gaps}; snapshots installed: ${result.storesTaken}`,
+    `compactions: ${result.compactions}; watches cancelled by a compaction: ${result.gaps}; snapshots installed: ${result.snapshotsInstalled}`,
     `watchers: ${result.watchStreams} streams, ${result.revisions} revisions`,
     ...outageLines(result.outages),
     ...trialLines(result.trials),

@@ -83,18 +83,18 @@ test("the torture checker reports a stale read as not linearizable", () => {
 
 test("laggingWatcherViolations allows a watcher to miss only revisions that were reported as compacted", () => {
   const log = [put(2, "v1"), put(3, "v2"), put(4, "v3"), put(5, "v4")];
-  const napper = { events: [put(2, "v1"), put(5, "v4")], gaps: [{ from: 3, to: 4 }] };
-  assert.deepEqual(laggingWatcherViolations(napper, log, 4), []);
-  assert.match(laggingWatcherViolations({ ...napper, gaps: [] }, log, 4).join(), /event 1 should be 3 put/);
+  const lagging = { events: [put(2, "v1"), put(5, "v4")], gaps: [{ from: 3, to: 4 }] };
+  assert.deepEqual(laggingWatcherViolations(lagging, log, 4), []);
+  assert.match(laggingWatcherViolations({ ...lagging, gaps: [] }, log, 4).join(), /event 1 should be 3 put/);
   assert.match(
-    laggingWatcherViolations({ ...napper, gaps: [{ from: 3, to: 3 }] }, log, 4).join(),
+    laggingWatcherViolations({ ...lagging, gaps: [{ from: 3, to: 3 }] }, log, 4).join(),
     /event 1 should be 4 put/,
   );
-  assert.match(laggingWatcherViolations(napper, log, 3).join(), /compacted at 4 \(highest compaction: 3\)/);
+  assert.match(laggingWatcherViolations(lagging, log, 3).join(), /compacted at 4 \(highest compaction: 3\)/);
   const needless = { events: log, gaps: [{ from: 6, to: 4 }] };
   assert.match(laggingWatcherViolations(needless, log, 4).join(), /from revision 6 was cancelled as compacted at 4/);
   assert.match(
-    laggingWatcherViolations({ ...napper, events: [...napper.events, put(5, "v4")] }, log, 4).join(),
+    laggingWatcherViolations({ ...lagging, events: [...lagging.events, put(5, "v4")] }, log, 4).join(),
     /event 2/,
   );
 });

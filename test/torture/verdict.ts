@@ -38,7 +38,7 @@ export function violations(evidence: Evidence): readonly string[] {
 }
 
 /** The observations of a watcher that pauses, and therefore sometimes falls behind the compacted revision. */
-export interface Napper {
+export interface LaggingWatcher {
   readonly events: readonly SeenEvent[];
   readonly gaps: readonly Gap[];
 }
@@ -48,7 +48,7 @@ export interface Napper {
  * report was justified. `compacted` is the highest revision for which any client requested a compaction.
  */
 export function laggingWatcherViolations(
-  { events, gaps }: Napper,
+  { events, gaps }: LaggingWatcher,
   log: readonly SeenEvent[],
   compacted: number,
 ): readonly string[] {

@@ -17,7 +17,7 @@ export interface Gap {
 /** A stream is abandoned after this much silence, because its member may be paused or partitioned. */
 const SILENCE_MS = 4000;
 /** How long a deliberately lagging watcher stays connected between its pauses. */
-const AWAKE_MS = 1000;
+const CONNECTED_MS = 1000;
 
 /** A watcher that resumes at the next revision whenever its stream ends. */
 export class Watcher {
@@ -31,17 +31,17 @@ export class Watcher {
   #streams = 0;
   #heardAt = 0;
   #ended: Promise<void> | undefined;
-  readonly #nap: (() => number) | undefined;
-  #isAwake = false;
+  readonly #nextPauseMs: (() => number) | undefined;
+  #skipsPauses = false;
   #next = 2;
 
   /**
    * Starts with the member at index `member` in `urls`. If `nextPauseMs` is given, the watcher regularly disconnects
    * for that long, so that it can fall behind a compaction.
    */
-  constructor(urls: readonly string[], member: number, nap?: () => number) {
+  constructor(urls: readonly string[], member: number, nextPauseMs?: () => number) {
     this.#urls = urls;
-    this.#nap = nap;
+    this.#nextPauseMs = nextPauseMs;
     this.#member = member % urls.length;
   }
 
@@ -62,7 +62,7 @@ export class Watcher {
   /** Waits until the watcher has received `revision`, and stops it. Returns false on timeout. */
   async stopAt(revision: number, timeoutMs: number): Promise<boolean> {
     const deadline = performance.now() + timeoutMs;
-    this.#isAwake = true;
+    this.#skipsPauses = true;
     while (this.revision < revision && performance.now() < deadline) await delay(20);
     await delay(100); // give unexpected extra events time to arrive
     this.#stopped = true;
@@ -79,9 +79,9 @@ export class Watcher {
         channel.close();
       }
       this.#member = (this.#member + 1) % this.#urls.length;
-      const until = performance.now() + (this.#nap?.() ?? 0);
+      const until = performance.now() + (this.#nextPauseMs?.() ?? 0);
       if (!this.#stopped) await delay(50);
-      while (!this.#isAwake && performance.now() < until) await delay(50);
+      while (!this.#skipsPauses && performance.now() < until) await delay(50);
     }
   }
 
@@ -89,7 +89,7 @@ export class Watcher {
     let hasEnded = false;
     this.#heardAt = performance.now();
     const openedAt = this.#heardAt;
-    const isTime = (now: number): boolean => this.#nap !== undefined && !this.#isAwake && now - openedAt > AWAKE_MS;
+    const isTime = (now: number): boolean => this.#nextPauseMs !== undefined && !this.#skipsPauses && now - openedAt > CONNECTED_MS;
     const stream = channel.stream(WATCH_PATH, {
       onMessage: (bytes) => {
         if (hasEnded) return;

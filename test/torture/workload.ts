@@ -29,12 +29,12 @@ export class Workload {
   readonly pairs: PairLoad;
   readonly compactor: Compactor;
   readonly watchers: readonly Watcher[];
-  readonly nappers: readonly Watcher[];
+  readonly laggingWatchers: readonly Watcher[];
 
   constructor({ addresses, seed, clients, keys }: WorkloadOptions) {
     const { urls } = addresses;
     const prngOf = (name: string) => (client: number) => new Prng(`torture/${seed}/${name}/${client}`);
-    const naps = new Prng(`torture/${seed}/naps`);
+    const pauses = new Prng(`torture/${seed}/naps`);
     const common = { urls, timeoutMs: TIMEOUT_MS };
     this.load = new Load({ addresses, timeoutMs: TIMEOUT_MS, clients, keys, prngOf: prngOf("client") });
     this.locks = new LockLoad({
@@ -45,13 +45,13 @@ export class Workload {
     });
     this.pairs = new PairLoad({ ...common, clients: PAIR_CLIENTS, prngOf: prngOf("pair") });
     this.watchers = urls.flatMap((_, member) => [new Watcher(urls, member), new Watcher(urls, member + 1)]);
-    this.nappers = urls.map((_, member) => new Watcher(urls, member, () => naps.integer({ from: 0, to: 4000 })));
+    this.laggingWatchers = urls.map((_, member) => new Watcher(urls, member, () => pauses.integer({ from: 0, to: 4000 })));
     const allowed = (): number => Math.min(...this.watchers.map(({ revision }) => revision));
     this.compactor = new Compactor({ ...common, prng: prngOf("compactor")(0), allowed });
   }
 
   start(): void {
-    for (const one of [...this.watchers, ...this.nappers, this.load, this.locks, this.pairs, this.compactor])
+    for (const one of [...this.watchers, ...this.laggingWatchers, this.load, this.locks, this.pairs, this.compactor])
       one.start();
   }
 
@@ -62,6 +62,6 @@ export class Workload {
 
   /** Stops the watchers, too. After a failed run they would keep the process alive. */
   async abort(): Promise<void> {
-    await Promise.all([this.stop(), ...[...this.watchers, ...this.nappers].map((watcher) => watcher.stopAt(0, 0))]);
+    await Promise.all([this.stop(), ...[...this.watchers, ...this.laggingWatchers].map((watcher) => watcher.stopAt(0, 0))]);
   }
 }

@@ -10,7 +10,7 @@ const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- mvcc/damaged-rows`;
 const TABLES: readonly Table[] = ["key", "lease", "meta"];
 
 /** The rows of a store with a history, leases, deletions and a compaction. */
-function livedRows(): readonly (readonly [Table, Row])[] {
+function sampleRows(): readonly (readonly [Table, Row])[] {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   const prng = new Prng(SEED);
@@ -34,7 +34,7 @@ function storeOf(rows: readonly (readonly [Table, Row])[]): Store {
 }
 
 test("a store fails to open if any row is missing or has a flipped bit", () => {
-  const rows = livedRows();
+  const rows = sampleRows();
   const again = storeOf(rows);
   again.apply({ type: "put", request: { key: Buffer.from("more"), value: Buffer.from("1") } });
   again.commit(61);

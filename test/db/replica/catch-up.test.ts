@@ -33,7 +33,7 @@ test("the leader retains its log during a slow snapshot transfer, and compacts i
   write(40);
   assert.equal(firstIndex(), retained);
   write(40);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
   assert.ok(firstIndex() > retained + 60);
   requireSameStores(cluster);
 });
@@ -53,7 +53,7 @@ test("a log that was nearly full before a snapshot transfer doesn't cause a seco
   write(15);
   assert.ok(firstIndex() > retained);
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
 });
 
 test("after a leader change, the follower catches up from the new leader", () => {
@@ -64,5 +64,5 @@ test("after a leader change, the follower catches up from the new leader", () =>
   cluster.until(() => cluster.leader === successor, { what: "the leader change" });
   write(40);
   assert.equal(follower.replica.appliedIndex, successor.replica.appliedIndex);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
 });

@@ -178,7 +178,7 @@ export class Cluster {
   }
 
   /** The number of snapshots that members have installed from a leader. */
-  get storesTakenOver(): number {
+  get snapshotsInstalled(): number {
     return this.#world.coverage.counts()["store taken over from the leader"] ?? 0;
   }
 

@@ -41,7 +41,7 @@ class ScriptedRun {
     cluster.run(5000);
     cluster.until(() => cluster.up.length === this.#voters, { what: "all members to restart" });
     cluster.converge();
-    this.#judge();
+    this.#checkStores();
   }
 
   #put(number: number): void {
@@ -71,7 +71,7 @@ class ScriptedRun {
   }
 
   /** Checks that each key has its last acknowledged value, or the value of a later put with an unknown outcome. */
-  #judge(): void {
+  #checkStores(): void {
     const { cluster } = this;
     const hashes = new Set(cluster.up.map(({ replica }) => replica.watchable.store.hash()));
     assert.equal(hashes.size, 1, "all members have the same store hash");
@@ -96,7 +96,7 @@ class ScriptedRun {
 function crashEverywhere(voters: number, damages: readonly (number | undefined)[]): number {
   const whole = new ScriptedRun({ voters, schedule: [] });
   whole.run();
-  if (voters > 1) assert.ok(whole.cluster.storesTakenOver > 0, "the script has a snapshot in it");
+  if (voters > 1) assert.ok(whole.cluster.snapshotsInstalled > 0, "the script has a snapshot in it");
   const node = `${voters === 1 ? 1n : VICTIM}`;
   let places = 0;
   for (const boundary of BOUNDARIES) {

@@ -31,7 +31,7 @@ test("a new member joins as a learner, is promoted when it has caught up, and ca
   joiner.start();
   cluster.run(3000);
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1, "the log was compacted, so the learner needs a snapshot");
+  assert.equal(cluster.snapshotsInstalled, 1, "the log was compacted, so the learner needs a snapshot");
   assert.ok(joiner.replica.isLearner);
   resultOf(cluster.propose(leader, { type: "member-promote", id: 9n }));
   cluster.converge();
@@ -65,7 +65,7 @@ test("the IDs of removed members survive a restart and a snapshot transfer", () 
   const joiner = cluster.host(9n);
   joiner.start();
   cluster.run(3000);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
   leader.crash();
   leader.start();
   cluster.awaitLeader();

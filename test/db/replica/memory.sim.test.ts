@@ -70,11 +70,11 @@ test("a follower near its memory limit never holds both the old and the new stor
   const before = heapBytes();
   let peak = before;
   const look = (): void => {
-    if (cluster.storesTakenOver === 0) peak = Math.max(peak, heapBytes());
+    if (cluster.snapshotsInstalled === 0) peak = Math.max(peak, heapBytes());
   };
   lookAtSteps(follower, look, "maintain");
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
   assert.ok(peak - before < (KEYS * KEY_BYTES) / 2, `the heap grew by ${peak - before} bytes`);
   assert.deepEqual(follower.replica.alarms(), []);
 });
@@ -86,7 +86,7 @@ test("a follower with enough memory for two stores serves reads throughout a sna
   const { watchable } = follower.replica;
   lookAtSteps(follower, () => assert.ok("kvs" in watchable.store.range({ key: bytes("x") })), "takeEffects");
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
 });
 
 test("while swapping stores, a follower rejects reads, and it recovers the new store after a power loss", () => {
@@ -147,7 +147,7 @@ test("a follower near its memory limit keeps its store if a snapshot transfer fa
   assert.equal(replica.watchable.store.countKeys({ key: bytes("a"), rangeEnd: bytes("b") }), KEYS);
   cluster.heal();
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
 });
 
 test("watchers get no events from an installed snapshot until the replica has reported its auth state", () => {
@@ -183,7 +183,7 @@ test("a follower that catches up from the log compacts the old keys before it ad
   };
   lookAtSteps(follower, look, "takeEffects");
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 0);
+  assert.equal(cluster.snapshotsInstalled, 0);
   assert.ok(peak < 0.7 * memoryBytesMax, `${peak} of ${memoryBytesMax} bytes`);
 });
 

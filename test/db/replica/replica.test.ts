@@ -59,7 +59,7 @@ test("a follower behind the compacted log receives a snapshot, and its watchers 
   for (let number = 0; number < 300; number++) cluster.propose(leader, put("k", `${number} ${"x".repeat(2000)}`));
   cluster.heal();
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
   cluster.run(2000);
   const revisions = stream.take().flatMap((response) => (response.type === "events" ? [response.revision] : []));
   assert.deepEqual(
@@ -106,7 +106,7 @@ test("a stale StoreChunk from another transfer does not replace the snapshot tha
   };
   cluster.heal();
   requireSameStores(cluster);
-  assert.deepEqual([together > 0, cluster.storesTakenOver > 0], [true, true]);
+  assert.deepEqual([together > 0, cluster.snapshotsInstalled > 0], [true, true]);
 });
 
 test("proposals and reads wait for a leader, and an unsent proposal can be withdrawn", () => {

@@ -101,7 +101,7 @@ test("a proposal that may be in a new leader's snapshot is reported as indetermi
   cluster.run(2000);
   cluster.heal();
   requireSameStores(cluster);
-  assert.equal(cluster.storesTakenOver, 1);
+  assert.equal(cluster.snapshotsInstalled, 1);
   assert.deepEqual(
     outcomes.map(({ type }) => type),
     ["indeterminate"],

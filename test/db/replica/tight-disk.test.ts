@@ -10,7 +10,7 @@ const SEGMENT_BYTES = 16_384;
 const PUTS = 200;
 
 /** Counts the appends that created their own segment while the spare segment was being preallocated. */
-function segmentsBesideTheSpare(freeBytes: number): number {
+function segmentsCreatedDuringPreallocation(freeBytes: number): number {
   const cluster = started();
   const leader = leaderOf(cluster);
   const { replica } = leader;
@@ -43,11 +43,11 @@ function createsSegment(work: Work | undefined): boolean {
 }
 
 test("WAL appends wait for the preallocated segment if the disk is nearly full", () => {
-  assert.equal(segmentsBesideTheSpare(4 * MIB + 2 * SEGMENT_BYTES), 0);
+  assert.equal(segmentsCreatedDuringPreallocation(4 * MIB + 2 * SEGMENT_BYTES), 0);
 });
 
 test("WAL appends do not wait for the preallocated segment if the disk has enough free space", () => {
-  assert.ok(segmentsBesideTheSpare(100 * MIB) > 0);
+  assert.ok(segmentsCreatedDuringPreallocation(100 * MIB) > 0);
 });
 
 /** Returns the most entries of 500 KB that were in a follower's log but not in its store during a burst. */

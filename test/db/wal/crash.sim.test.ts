@@ -5,7 +5,7 @@ import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import type { DiskOperation } from "../../../src/db/wal/index.ts";
 import { CRASH_CLASSES, type CrashClass, CrashDisk } from "../../../src/lab/simulator/index.ts";
-import { judge, Life } from "./life.ts";
+import { checkRecovery, WalRun } from "./wal-run.ts";
 import { OPTIONS, openOn } from "./workload.ts";
 
 const SEED = process.env["KEELSON_SEED"] ?? "crash-1";
@@ -13,13 +13,13 @@ const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- wal/crash`;
 
 test("the WAL loses no acknowledged write in a crash between any two disk operations", () => {
   const counts = { boundaries: 0, crashes: 0, torn: 0, snapshots: 0, again: 0 };
-  const life = new Life(new CrashDisk(), {
+  const walRun = new WalRun(new CrashDisk(), {
     prng: new Prng(`${SEED}/life`),
-    atBoundary: (life, next) => {
+    atBoundary: (walRun, next) => {
       counts.boundaries++;
       for (const kind of CRASH_CLASSES) {
         const prng = new Prng(`${SEED}/${counts.boundaries}/${kind}`);
-        const recovered = crashAndJudge(life, { kind, prng, next });
+        const recovered = crashAndCheck(walRun, { kind, prng, next });
         counts.crashes++;
         if (recovered.tornBytes > 0) counts.torn++;
         if (recovered.snapshot !== undefined) counts.snapshots++;
@@ -27,32 +27,32 @@ test("the WAL loses no acknowledged write in a crash between any two disk operat
       }
     },
   });
-  life.open();
-  for (let step = 0; step < 200; step++) life.step();
+  walRun.open();
+  for (let step = 0; step < 200; step++) walRun.step();
   assert(counts.boundaries > 500, `only ${counts.boundaries} boundaries`);
   assert(counts.torn > 100 && counts.snapshots > 1000 && counts.again > 1000, JSON.stringify(counts));
 });
 
 /** Crashes a copy of the disk and checks recovery, including after a second crash at each step of the repair. */
-function crashAndJudge(
-  life: Life,
+function crashAndCheck(
+  walRun: WalRun,
   { kind, prng, next }: { kind: CrashClass; prng: Prng; next: DiskOperation | undefined },
 ) {
-  const { expectation } = life;
+  const { expectation } = walRun;
   const where = `crash (${kind}) before ${next === undefined ? "the next work" : JSON.stringify({ ...next, bytes: 0 })}; ${REPLAY}`;
   try {
-    const disk = life.disk.crashed(kind, prng);
+    const disk = walRun.disk.crashed(kind, prng);
     let again = 0;
     const { recovered } = openOn(disk, (operation) => {
       again++;
       const { recovered } = openOn(disk.crashed(prng.pick(CRASH_CLASSES), prng), () => undefined);
-      judge(recovered, expectation);
+      checkRecovery(recovered, expectation);
       disk.run(operation);
     });
-    judge(recovered, expectation);
+    checkRecovery(recovered, expectation);
     // The repair must be durable, so a second recovery finds no torn write.
     const { recovered: second, wal } = openOn(disk.crashed("nothing", prng), (operation) => disk.run(operation));
-    judge(second, expectation);
+    checkRecovery(second, expectation);
     assert.equal(second.tornBytes, 0);
     assert(wal.lastIndex >= (second.entries.at(-1)?.index ?? 0));
     return { ...recovered, again };

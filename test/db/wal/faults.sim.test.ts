@@ -5,29 +5,29 @@ import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import { CorruptionError, IncompatibleError, StorageError, Wal } from "../../../src/db/wal/index.ts";
 import { CrashDisk, type OperationFault } from "../../../src/lab/simulator/index.ts";
-import { judge, Life } from "./life.ts";
+import { checkRecovery, WalRun } from "./wal-run.ts";
 import { IDENTITY, OPTIONS, openOn, perform } from "./workload.ts";
 
 const SEED = process.env["KEELSON_SEED"] ?? "faults-1";
 const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- wal/faults`;
 
 /** Runs a workload that writes segments and snapshots, and closes the WAL cleanly. */
-function lived(steps: number): Life {
-  const life = new Life(new CrashDisk(), { prng: new Prng(`${SEED}/life`), atBoundary: () => undefined });
-  life.open();
-  for (let step = 0; step < steps; step++) life.step();
-  life.close();
-  return life;
+function completedRun(steps: number): WalRun {
+  const walRun = new WalRun(new CrashDisk(), { prng: new Prng(`${SEED}/life`), atBoundary: () => undefined });
+  walRun.open();
+  for (let step = 0; step < steps; step++) walRun.step();
+  walRun.close();
+  return walRun;
 }
 
 /**
  * Opens a corrupted WAL. Returns true if it is rejected with a one-line error, and false if it recovers correctly.
  * Throws in any other case.
  */
-function isRefused(disk: CrashDisk, life: Life): boolean {
+function isRefused(disk: CrashDisk, walRun: WalRun): boolean {
   try {
     const { recovered } = openOn(disk, (operation) => disk.run(operation));
-    judge(recovered, life.expectation);
+    checkRecovery(recovered, walRun.expectation);
     return false;
   } catch (error) {
     if (!(error instanceof CorruptionError || error instanceof IncompatibleError)) throw error;
@@ -52,18 +52,18 @@ const DAMAGES: Readonly<Record<string, (bytes: Uint8Array, at: number, prng: Prn
 };
 
 test("corruption in any sector of any WAL file is either detected or harmless", () => {
-  const life = lived(150);
+  const walRun = completedRun(150);
   const counts = { refused: 0, right: 0 };
-  for (const name of life.disk.list()) {
-    const length = life.disk.read(name)?.length ?? 0;
+  for (const name of walRun.disk.list()) {
+    const length = walRun.disk.read(name)?.length ?? 0;
     for (let sector = 0; sector < length; sector += 512) {
       for (const [damage, inflict] of Object.entries(DAMAGES)) {
         const prng = new Prng(`${SEED}/${name}/${sector}/${damage}`);
-        const disk = life.disk.copy();
+        const disk = walRun.disk.copy();
         const at = Math.min(length - 1, sector + prng.integer({ from: 0, to: damage === "bit flip" ? 63 : 511 }));
         disk.put(name, inflict(disk.read(name) ?? new Uint8Array(0), at, prng));
         try {
-          counts[isRefused(disk, life) ? "refused" : "right"]++;
+          counts[isRefused(disk, walRun) ? "refused" : "right"]++;
         } catch (error) {
           throw new Error(`${damage} at ${at} of ${name}; ${REPLAY}`, { cause: error });
         }
@@ -97,11 +97,11 @@ test("a corrupt WAL record before a valid record is reported as corruption, even
 });
 
 test("a missing WAL file is either detected or not needed for recovery", () => {
-  const life = lived(150);
-  const outcomes = life.disk.list().map((name) => {
-    const disk = life.disk.copy();
+  const walRun = completedRun(150);
+  const outcomes = walRun.disk.list().map((name) => {
+    const disk = walRun.disk.copy();
     disk.delete(name);
-    return isRefused(disk, life);
+    return isRefused(disk, walRun);
   });
   assert(outcomes.includes(true));
 });
@@ -112,18 +112,18 @@ test("a failed disk operation stops the WAL with a StorageError and loses no ack
     for (let failing = 1; failing <= 120; failing++) {
       let count = 0;
       const disk = new CrashDisk();
-      const life: Life = new Life(disk, {
+      const walRun: WalRun = new WalRun(disk, {
         prng: new Prng(`${SEED}/life`),
         atBoundary: (_, next) => {
           if (next !== undefined && ++count === failing) disk.runWithFault(next, fault);
         },
       });
       assert.throws(() => {
-        life.open();
-        for (let step = 0; step < 150; step++) life.step();
+        walRun.open();
+        for (let step = 0; step < 150; step++) walRun.step();
       }, StorageError);
       const { recovered } = openOn(disk.crashed("subset", new Prng(`${SEED}/${failing}`)), () => undefined);
-      judge(recovered, life.expectation);
+      checkRecovery(recovered, walRun.expectation);
     }
   }
 });
@@ -138,7 +138,7 @@ test("the WAL rejects all writes after a storage failure", () => {
 });
 
 test("opening another member's WAL fails with an error that names both members", () => {
-  const { disk } = lived(20);
+  const { disk } = completedRun(20);
   const other = { ...OPTIONS, identity: { ...IDENTITY, memberId: 3n } };
   assert.throws(
     () => Wal.open(disk, other),
@@ -148,7 +148,7 @@ test("opening another member's WAL fails with an error that names both members",
 
 test("random bytes in a WAL file cause only CorruptionError or IncompatibleError", () => {
   const prng = new Prng(`${SEED}/garbage`);
-  const { disk } = lived(60);
+  const { disk } = completedRun(60);
   for (let round = 0; round < 300; round++) {
     const fuzzed = disk.copy();
     const name = prng.pick(fuzzed.list());

@@ -44,16 +44,16 @@ export type Step =
   | { readonly type: "background"; readonly isMarkDue: boolean };
 
 /** Generates a random step that is valid for a Raft node in this state. */
-export function drawStep(model: LogModel, prng: Prng): Step {
+export function randomStep(model: LogModel, prng: Prng): Step {
   const kind = prng.integer({ from: 0, to: 99 });
   if (kind < 25) return { type: "background", isMarkDue: prng.chance(0.5) };
   if (kind < 33 && (model.hardState?.commitIndex ?? 0) > (model.snapshot?.lastIncludedIndex ?? 0))
     return { type: "snapshot" };
-  if (kind < 36) return { type: "batch", batch: drawInstall(model, prng) };
-  return { type: "batch", batch: drawBatch(model, prng) };
+  if (kind < 36) return { type: "batch", batch: randomInstall(model, prng) };
+  return { type: "batch", batch: randomBatch(model, prng) };
 }
 
-function drawBatch(model: LogModel, prng: Prng): Batch {
+function randomBatch(model: LogModel, prng: Prng): Batch {
   const past = model.hardState ?? { currentTerm: 1, votedFor: undefined, commitIndex: 0 };
   const newTerm = prng.chance(0.2);
   const currentTerm = past.currentTerm + (newTerm ? 1 : 0);
@@ -61,7 +61,7 @@ function drawBatch(model: LogModel, prng: Prng): Batch {
   // Only uncommitted entries may be overwritten, and only in a new term.
   const from = newTerm ? prng.integer({ from: past.commitIndex + 1, to: last + 1 }) : last + 1;
   const count = prng.chance(0.25) ? 0 : prng.integer({ from: 1, to: 5 });
-  const entries = Array.from({ length: count }, (_, nth) => drawEntry({ index: from + nth, term: currentTerm }, prng));
+  const entries = Array.from({ length: count }, (_, nth) => randomEntry({ index: from + nth, term: currentTerm }, prng));
   const end = count === 0 ? last : from + count - 1;
   const commitIndex = prng.integer({ from: past.commitIndex, to: end });
   const votedFor = newTerm ? prng.pick(["a", "b", "ç", ""]) || undefined : past.votedFor;
@@ -70,15 +70,15 @@ function drawBatch(model: LogModel, prng: Prng): Batch {
   return { snapshot: undefined, entries, hardState: changed ? hardState : undefined };
 }
 
-function drawEntry(place: { index: number; term: number }, prng: Prng): Entry {
+function randomEntry(place: { index: number; term: number }, prng: Prng): Entry {
   const kind = prng.integer({ from: 0, to: 9 });
   if (kind === 0) return { ...place, type: "no-op" };
   if (kind === 1) return { ...place, type: "membership", membership: membershipOf(["a", "b"], [`n${place.index}`]) };
   const length = prng.chance(0.05) ? 3000 : prng.integer({ from: 0, to: 400 });
-  return { ...place, type: "command", command: drawBytes(length, prng) };
+  return { ...place, type: "command", command: randomBytes(length, prng) };
 }
 
-function drawInstall(model: LogModel, prng: Prng): Batch {
+function randomInstall(model: LogModel, prng: Prng): Batch {
   const past = model.hardState ?? { currentTerm: 1, votedFor: undefined, commitIndex: 0 };
   const index = lastIndexOf(model) + prng.integer({ from: 1, to: 9 });
   const snapshot = snapshotAt({ index, term: past.currentTerm }, prng);
@@ -87,11 +87,11 @@ function drawInstall(model: LogModel, prng: Prng): Batch {
 
 /** Returns a snapshot with random contents, so two snapshots at the same index normally differ. */
 export function snapshotAt({ index, term }: { index: number; term: number }, prng: Prng): Snapshot {
-  const state = drawBytes(prng.integer({ from: 0, to: 2000 }), prng);
+  const state = randomBytes(prng.integer({ from: 0, to: 2000 }), prng);
   return { lastIncludedIndex: index, lastIncludedTerm: term, membership: MEMBERSHIP, state };
 }
 
-function drawBytes(length: number, prng: Prng): Uint8Array {
+function randomBytes(length: number, prng: Prng): Uint8Array {
   return Uint8Array.from({ length }, () => prng.uint32() & 0xff);
 }
 

@@ -5,7 +5,7 @@ import { checkOut } from "../../releases/releases.ts";
 import { ETCD_35, etcdVersion } from "../../support/system-programs.ts";
 import { isRevoked, STATED_DIFFERENCES } from "./differences.ts";
 import { generatePki, type Offer, type Pki } from "./generate.ts";
-import { checkOutMended } from "./mended-release.ts";
+import { checkOutPatched } from "./patched-release.ts";
 import { askAcceptingMember, type Outcome, offerTo, ROLES, type Role } from "./verifiers.ts";
 
 export interface CampaignOptions {
@@ -35,7 +35,7 @@ interface Admissions {
   /** Release 915ba75. Checked only for peer roles. */
   readonly previous: boolean;
   /** Release 915ba75 with fixes for the bugs that make it reject valid certificates. */
-  readonly mendedPrevious: boolean;
+  readonly patchedPrevious: boolean;
   /** etcd admits the same certificate if the caller leaves out the CAs that are in the member's CA file. */
   readonly etcdWithoutTrusted: boolean;
 }
@@ -76,12 +76,12 @@ async function compareSeed(seed: number, previous: string): Promise<readonly Com
     const comparisons = compareAll(pki, runs);
     const offers = [...new Set(comparisons.flatMap(({ offer, failure }) => (failure === undefined ? [] : [offer])))];
     if (offers.length === 0 || runs.length === RUNS_MAX) return comparisons;
-    const mended = checkOutMended();
-    const [again, mendedPrevious] = await Promise.all([
+    const patched = checkOutPatched();
+    const [again, patchedPrevious] = await Promise.all([
       runAll({ ...pki, offers }, previous),
-      offerTo({ product: "keelson", checkout: mended }, { ...pki, offers }),
+      offerTo({ product: "keelson", checkout: patched }, { ...pki, offers }),
     ]);
-    runs.push({ ...again, mendedPrevious });
+    runs.push({ ...again, patchedPrevious });
   }
 }
 
@@ -127,7 +127,7 @@ function compareAll(pki: Pki, runs: readonly Run[]): readonly Comparison[] {
         etcd: by("etcd"),
         keelson: by("keelson"),
         previous: isPeer && by("previous"),
-        mendedPrevious: isPeer && by("mendedPrevious"),
+        patchedPrevious: isPeer && by("patchedPrevious"),
         etcdWithoutTrusted: by("etcdWithoutTrusted"),
       };
       const { kind, isRight } = classify(admissions, { offer, role, pki, hasWarned });
@@ -139,7 +139,7 @@ function compareAll(pki: Pki, runs: readonly Run[]): readonly Comparison[] {
 }
 
 function classify(
-  { etcd, keelson, previous, mendedPrevious, etcdWithoutTrusted }: Admissions,
+  { etcd, keelson, previous, patchedPrevious, etcdWithoutTrusted }: Admissions,
   {
     offer,
     role,
@@ -153,7 +153,7 @@ function classify(
     if (etcd) return right("both admit");
     if (etcdWithoutTrusted)
       return right("both admit, etcd only if a trusted CA with a listed serial number isn't sent");
-    if (!previous && !mendedPrevious) return wrong("only Keelson admits");
+    if (!previous && !patchedPrevious) return wrong("only Keelson admits");
     return hasWarned
       ? right("admitted between members with a warning, as by 915ba75")
       : wrong("admitted without a warning");

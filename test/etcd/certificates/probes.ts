@@ -25,13 +25,13 @@ export function isServed(port: number, offer: Offer): Promise<boolean> {
 }
 
 /** A TLS server that reports whether its first client accepted the server's certificate. */
-export interface Bait extends Disposable {
+export interface ProbeServer extends Disposable {
   readonly url: string;
   /** True if the caller sent data after the handshake, false if it closed the connection before. */
   readonly isTrusted: Promise<boolean>;
 }
 
-export async function serveOffer(offer: Offer): Promise<Bait> {
+export async function serveOffer(offer: Offer): Promise<ProbeServer> {
   const { promise: isTrusted, resolve } = Promise.withResolvers<boolean>();
   const server = tls.createServer({ ...credentialsOf(offer), ALPNProtocols: ["h2", "http/1.1"] }, (socket) => {
     socket.on("error", () => undefined).on("close", () => resolve(false));

@@ -10,7 +10,7 @@ import { freePorts } from "../../support/cluster/ports.ts";
 import { pem, revocationList } from "../../support/pki/issuer.ts";
 import { PLAIN } from "../../support/pki/pem-styles.ts";
 import type { Offer, Pki } from "./generate.ts";
-import { type Bait, isServed, serveOffer } from "./probes.ts";
+import { type ProbeServer, isServed, serveOffer } from "./probes.ts";
 
 /**
  * The role in which a certificate is offered. "server" is verified by etcdctl or our client, the others by a member.
@@ -60,10 +60,10 @@ export async function askAcceptingMember(verifier: Verifier, pki: Pki) {
 async function askCallingMember(verifier: Verifier, pki: Pki) {
   await using setUp = await SetUp.create(verifier, pki);
   using servers = new DisposableStack();
-  const baits = (await Promise.all(pki.offers.map(serveOffer))).map((bait) => servers.use(bait));
-  const others = baits.map(({ url }, at) => `offer-${at}=${url}`);
+  const probes = (await Promise.all(pki.offers.map(serveOffer))).map((probe) => servers.use(probe));
+  const others = probes.map(({ url }, at) => `offer-${at}=${url}`);
   setUp.start(["--initial-cluster", [`m1=https://127.0.0.1:${setUp.peerPort}`, ...others].join(",")]);
-  const peers = await Promise.race([Promise.all(baits.map(({ isTrusted }) => isTrusted)), setUp.member.ended()]);
+  const peers = await Promise.race([Promise.all(probes.map(({ isTrusted }) => isTrusted)), setUp.member.ended()]);
   if (!Array.isArray(peers)) throw new Error(`${verifier.product} exited before it had called all servers`);
   return { peers, log: await setUp.finish() };
 }
@@ -72,15 +72,15 @@ async function askClient(verifier: Verifier, pki: Pki): Promise<readonly boolean
   await using setUp = await SetUp.create(verifier, pki);
   const call = verifier.product === "etcd" ? callWithEtcdctl : callWithClient;
   const ask = async (offer: Offer): Promise<boolean> => {
-    using bait = await serveOffer(offer);
-    return await call(bait, setUp.files.ca);
+    using probe = await serveOffer(offer);
+    return await call(probe, setUp.files.ca);
   };
   const answers: boolean[] = [];
   for (const offer of pki.offers) answers.push(await ask(offer));
   return answers;
 }
 
-async function callWithEtcdctl({ url, isTrusted }: Bait, caFile: string): Promise<boolean> {
+async function callWithEtcdctl({ url, isTrusted }: ProbeServer, caFile: string): Promise<boolean> {
   const words = ["--endpoints", url, "--cacert", caFile, "--dial-timeout=1m", "--command-timeout=1m", "get", "a"];
   const child = spawn("etcdctl", words, { stdio: "ignore", env: { PATH: process.env["PATH"] } });
   const exited = once(child, "exit");
@@ -91,7 +91,7 @@ async function callWithEtcdctl({ url, isTrusted }: Bait, caFile: string): Promis
   return answer;
 }
 
-async function callWithClient({ url, isTrusted }: Bait, caFile: string): Promise<boolean> {
+async function callWithClient({ url, isTrusted }: ProbeServer, caFile: string): Promise<boolean> {
   await using client = new Client({ endpoints: [url], tls: { ca: { file: caFile } }, dialTimeoutMs: 60_000 });
   client.get("a").catch(() => undefined);
   return await isTrusted;

@@ -70,10 +70,10 @@ export async function withPair<T>(
   const jwt = ["--auth-token", `jwt,sign-method=HS256,priv-key=${keyFile},ttl=24h`];
   await using rightCluster = await started(right, size, gateway ? jwt : []);
   const pair: Pair = {
-    left: new Side({ name: left, member: await askedOf(leftCluster) }),
+    left: new Side({ name: left, member: await targetMember(leftCluster) }),
     right: new Side({
       name: right,
-      member: await askedOf(rightCluster),
+      member: await targetMember(rightCluster),
       isGateway: gateway,
       ...(tamper && { tamper }),
     }),
@@ -172,6 +172,6 @@ function started(product: Product, size: number, flags: readonly string[] = []):
 }
 
 /** Returns the member to send requests to. Prefers a follower, which also exercises request forwarding. */
-async function askedOf(cluster: Cluster): Promise<MemberProcess> {
+async function targetMember(cluster: Cluster): Promise<MemberProcess> {
   return cluster.member(((await cluster.leader()) + 1) % cluster.members.length);
 }

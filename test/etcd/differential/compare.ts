@@ -2,9 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AnyMessage } from "../../support/wire/messages.ts";
-import { isOneOfTwoMistakes } from "./exceptions.ts";
+import { isAmbiguousValidationError } from "./exceptions.ts";
 import type { Call, Operation } from "./operations.ts";
-import { type Said, SENTINEL_KEY, type Side } from "./side.ts";
+import { type NormalizedResponse, SENTINEL_KEY, type Side } from "./side.ts";
 
 /** Two servers: `left` is the reference. */
 export interface Pair {
@@ -17,8 +17,8 @@ export interface Difference {
   /** The index of the operation after which the difference appeared. */
   readonly at: number;
   readonly what: string;
-  readonly left: Said;
-  readonly right: Said;
+  readonly left: NormalizedResponse;
+  readonly right: NormalizedResponse;
 }
 
 /** The result of running one sequence. */
@@ -29,9 +29,9 @@ export interface SequenceResult {
 }
 
 /** How long to wait for two watch streams to become equal. */
-export const WATCH_PATIENCE_MS = 3000;
+export const WATCH_TIMEOUT_MS = 3000;
 /** A shorter wait for use during shrinking, where a false positive does little harm. */
-export const SHRINKING_PATIENCE_MS = 150;
+export const SHRINKING_TIMEOUT_MS = 150;
 /** How long to let watchers catch up. etcd syncs watchers with an old start revision every 100 ms. */
 const SYNC_MS = 250;
 /** At the end both streams must be silent for this long, because unexpected watch events may still arrive. */
@@ -53,7 +53,7 @@ export async function runSequence(
   { isShrinking = false } = {},
 ): Promise<SequenceResult> {
   await prepare(pair);
-  const run = new Run(pair, isShrinking ? SHRINKING_PATIENCE_MS : WATCH_PATIENCE_MS);
+  const run = new Run(pair, isShrinking ? SHRINKING_TIMEOUT_MS : WATCH_TIMEOUT_MS);
   for (const [at, operation] of operations.entries()) {
     const difference = await run.step(operation, at);
     if (difference !== undefined) return { difference, answers: run.answers };
@@ -164,7 +164,7 @@ class Run {
     this.#answers++;
     const { left, right } = difference;
     if (isSame(left, right)) return undefined;
-    return operation !== undefined && isOneOfTwoMistakes(operation, [left, right]) ? undefined : difference;
+    return operation !== undefined && isAmbiguousValidationError(operation, [left, right]) ? undefined : difference;
   }
 
   #both<T>(run: (side: Side) => Promise<T>): Promise<[T, T]> {
@@ -175,7 +175,7 @@ class Run {
 /**
  * Compares two responses. A lease's remaining TTL may differ by 2 s, because the servers read it at different times.
  */
-export function isSame(left: Said, right: Said): boolean {
+export function isSame(left: NormalizedResponse, right: NormalizedResponse): boolean {
   if (isDeepStrictEqual(left, right)) return true;
   const { TTL: leftTtl, ...leftRest } = left as AnyMessage;
   const { TTL: rightTtl, ...rightRest } = right as AnyMessage;

@@ -16,7 +16,7 @@
 
 import type { AnyMessage } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
-import type { Said } from "./side.ts";
+import type { NormalizedResponse } from "./side.ts";
 
 /** A request to which Keelson and etcd respond differently. */
 export interface Exception {
@@ -95,7 +95,7 @@ export const EXCEPTIONS: readonly Exception[] = [
  * Whether both servers rejected a transaction that contains an empty operation as invalid. If such a transaction has a
  * second defect, a server may report either one.
  */
-export function isOneOfTwoMistakes(operation: Operation, answers: readonly [Said, Said]): boolean {
+export function isAmbiguousValidationError(operation: Operation, answers: readonly [NormalizedResponse, NormalizedResponse]): boolean {
   const invalid = answers.every(
     (said) => typeof said["failure"] === "string" && said["failure"].startsWith("code 3: "),
   );

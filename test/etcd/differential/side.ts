@@ -9,7 +9,7 @@ import { AUTO_LEASE, type Call, type Caller, mayRecreateKey, type Operation } fr
 import { asText } from "./shrink.ts";
 
 /** A normalized response: fields with zero values are omitted, and server-specific IDs are replaced. */
-export type Said = { readonly failure: string } | AnyMessage;
+export type NormalizedResponse = { readonly failure: string } | AnyMessage;
 
 /** Modifies a response before it is compared, to inject a bug that the tester must detect. */
 export type Tamper = (what: Rpc | "Watch", message: AnyMessage) => AnyMessage;
@@ -23,8 +23,8 @@ const REVISIONS_BEFORE = 3;
 const REVISION_FIELDS = /revision$/;
 
 /** The tester's own administrator, which has the root role. Generated requests never refer to this user. */
-export const KEEPER = { name: "keeper", password: "k" };
-export const BY_KEEPER: Caller = { user: KEEPER.name, token: "latest" };
+export const ADMIN = { name: "keeper", password: "k" };
+export const BY_ADMIN: Caller = { user: ADMIN.name, token: "latest" };
 
 /** A server under comparison, and the state of the sequence that runs on it. */
 export class Side {
@@ -67,15 +67,15 @@ export class Side {
     if (!this.#member.isRunning) this.#member.start();
     await this.#member.ready();
     this.#channel = await Channel.connect(this.#member.clientUrl);
-    await this.openToAll(); // the server may have crashed with authentication enabled
+    await this.disableAuth(); // the server may have crashed with authentication enabled
     const { header } = await this.mustCall("Status", {});
     this.#ids = { cluster: BigInt(header?.cluster_id ?? 0), member: BigInt(header?.member_id ?? 0) };
   }
 
   /** Turns authentication off, if it is on. */
-  async openToAll(): Promise<void> {
-    const signedIn = await this.run({ kind: "call", rpc: "Authenticate", request: KEEPER });
-    if (signedIn["failure"] === undefined) await this.mustCall("AuthDisable", {}, BY_KEEPER);
+  async disableAuth(): Promise<void> {
+    const signedIn = await this.run({ kind: "call", rpc: "Authenticate", request: ADMIN });
+    if (signedIn["failure"] === undefined) await this.mustCall("AuthDisable", {}, BY_ADMIN);
     this.#tokens.clear();
   }
 
@@ -126,7 +126,7 @@ export class Side {
   async run(
     operation: Exclude<Operation, { kind: "watch" }>,
     as?: { readonly token: string | undefined },
-  ): Promise<Said> {
+  ): Promise<NormalizedResponse> {
     if (operation.kind === "raw") {
       const answer = await this.#open().call(operation.path, Buffer.from(operation.bytes, "latin1"));
       return answer.ok ? { failure: "none: the bytes were accepted" } : { failure: `code ${answer.code}` };
@@ -185,7 +185,7 @@ export class Side {
     });
   }
 
-  async #call({ rpc, request }: Call, token: string | undefined): Promise<Said> {
+  async #call({ rpc, request }: Call, token: string | undefined): Promise<NormalizedResponse> {
     const answer = await this.#answerTo(rpc, this.#resolved(request as AnyMessage), token);
     if ("failure" in answer) return answer;
     const message = this.#tamper(rpc, answer.message);

@@ -43,7 +43,7 @@ const list = (message: AnyMessage, field: string): readonly AnyMessage[] =>
   (message[field] ?? []) as readonly AnyMessage[];
 
 /** Injected bugs, each of which corrupts one part of a server's responses. */
-const PLANTED: Readonly<Record<string, Tamper>> = {
+const INJECTED_BUGS: Readonly<Record<string, Tamper>> = {
   "a truncated Range response omits the more flag": (what, message) =>
     what === "Range" ? without(message, "more") : message,
   "DeleteRange omits prev_kvs if it deletes several keys": (what, message) =>
@@ -82,7 +82,7 @@ test("the differential tester detects and shrinks every injected bug", { skip },
     tamper: Tamper;
   };
   await withPair(pairOptions, async (pair) => {
-    for (const [mistake, planted] of Object.entries(PLANTED)) {
+    for (const [mistake, planted] of Object.entries(INJECTED_BUGS)) {
       tamper = planted;
       const result = await compareAll(pair, { ...pairOptions, seeds: seedsFrom(1, 200), shrinkSecondsMax: 2 });
       t.diagnostic(`${mistake}: ${result.summary}`);

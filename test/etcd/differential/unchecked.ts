@@ -1,5 +1,5 @@
 // Requests that etcd 3.4.23 executes although the user lacks permission. Keelson rejects them, as do the etcd versions
-// that fixed these bugs. Running them against 3.4.23 verifies that the checker (judge.ts) detects each bug.
+// that fixed these bugs. Running them against 3.4.23 verifies that auth-oracle.ts detects each bug.
 import type { Message } from "../../support/wire/messages.ts";
 import type { Caller, Operation } from "./operations.ts";
 import { call } from "./user-operations.ts";

@@ -9,13 +9,13 @@ import {
   type Pair,
   prepare,
   type SequenceResult,
-  SHRINKING_PATIENCE_MS,
-  WATCH_PATIENCE_MS,
+  SHRINKING_TIMEOUT_MS,
+  WATCH_TIMEOUT_MS,
 } from "./compare.ts";
-import { isOneOfTwoMistakes } from "./exceptions.ts";
-import { expectedFor, Judge } from "./judge.ts";
+import { isAmbiguousValidationError } from "./exceptions.ts";
+import { expectedFor, AuthOracle } from "./auth-oracle.ts";
 import type { Call, Operation } from "./operations.ts";
-import { BY_KEEPER, KEEPER, type Side, type WatchTranscript } from "./side.ts";
+import { BY_ADMIN, ADMIN, type Side, type WatchTranscript } from "./side.ts";
 
 /** How long to wait at the end of a sequence, in case unexpected watch events are still in flight. */
 const SILENCE_MS = 50;
@@ -39,7 +39,7 @@ export async function runUserSequence(
 ): Promise<SequenceResult> {
   await Promise.all([forgetUsers(pair.left), forgetUsers(pair.right)]);
   await prepare(pair);
-  const run = new UserRun(pair, isShrinking ? SHRINKING_PATIENCE_MS : WATCH_PATIENCE_MS);
+  const run = new UserRun(pair, isShrinking ? SHRINKING_TIMEOUT_MS : WATCH_TIMEOUT_MS);
   try {
     for (const [at, operation] of operations.entries()) {
       const difference = await run.step(operation, at);
@@ -54,22 +54,22 @@ export async function runUserSequence(
 /** Disables authentication, and deletes all roles and all users except the tester's administrator. */
 async function forgetUsers(side: Side): Promise<void> {
   await side.recover();
-  await side.openToAll();
+  await side.disableAuth();
   const { users = [] } = await side.mustCall("UserList", {});
   const { roles = [] } = await side.mustCall("RoleList", {});
-  for (const name of users) if (name !== KEEPER.name) await side.mustCall("UserDelete", { name });
+  for (const name of users) if (name !== ADMIN.name) await side.mustCall("UserDelete", { name });
   for (const role of roles) await side.mustCall("RoleDelete", { role });
-  if (users.includes(KEEPER.name)) return;
-  await side.mustCall("UserAdd", KEEPER);
+  if (users.includes(ADMIN.name)) return;
+  await side.mustCall("UserAdd", ADMIN);
 }
 
 async function makeRoot(side: Side): Promise<void> {
-  await side.mustCall("UserGrantRole", { user: KEEPER.name, role: "root" });
+  await side.mustCall("UserGrantRole", { user: ADMIN.name, role: "root" });
 }
 
 class UserRun {
   readonly #pair: Pair;
-  readonly #judge: Judge;
+  readonly #oracle: AuthOracle;
   readonly #timeoutMs: number;
   #answers = 0;
   #isEnabled = false;
@@ -77,7 +77,7 @@ class UserRun {
 
   constructor(pair: Pair, timeoutMs: number) {
     this.#pair = pair;
-    this.#judge = new Judge(pair.left);
+    this.#oracle = new AuthOracle(pair.left);
     this.#timeoutMs = timeoutMs;
   }
 
@@ -101,8 +101,8 @@ class UserRun {
     await delay(SILENCE_MS);
     const watched = await this.#compareWatchers(at);
     if (watched !== undefined) return watched;
-    const { users = [] } = await this.#pair.left.mustCall("UserList", {}, this.#keeper);
-    const { roles = [] } = await this.#pair.left.mustCall("RoleList", {}, this.#keeper);
+    const { users = [] } = await this.#pair.left.mustCall("UserList", {}, this.#admin);
+    const { roles = [] } = await this.#pair.left.mustCall("RoleList", {}, this.#admin);
     const look: readonly Call[] = [
       { kind: "call", rpc: "Range", request: { key: "\0", range_end: "\0" } },
       { kind: "call", rpc: "LeaseLeases", request: {} },
@@ -113,7 +113,7 @@ class UserRun {
     ];
     for (const call of look) {
       const [left, right] = await this.#both((side) =>
-        side.run({ ...call, ...(this.#keeper && { by: this.#keeper }) }),
+        side.run({ ...call, ...(this.#admin && { by: this.#admin }) }),
       );
       const difference = this.#compare({ at, what: `at the end: ${call.rpc}`, left: expectedFor(call, left), right });
       if (difference !== undefined) return difference;
@@ -130,8 +130,8 @@ class UserRun {
   }
 
   /** The administrator as a caller, or undefined while authentication is disabled. */
-  get #keeper(): typeof BY_KEEPER | undefined {
-    return this.#isEnabled ? BY_KEEPER : undefined;
+  get #admin(): typeof BY_ADMIN | undefined {
+    return this.#isEnabled ? BY_ADMIN : undefined;
   }
 
   /**
@@ -144,10 +144,10 @@ class UserRun {
   /**
    * Returns the oracle's expected error. While authentication is disabled, only invalid permissions need the oracle.
    */
-  async #refusalOf(...asked: Parameters<Judge["refusalOf"]>): ReturnType<Judge["refusalOf"]> {
+  async #refusalOf(...asked: Parameters<AuthOracle["refusalOf"]>): ReturnType<AuthOracle["refusalOf"]> {
     const [operation] = asked;
     const isOpen = !this.#isEnabled && !(operation.kind === "call" && operation.rpc === "RoleGrantPermission");
-    return isOpen ? undefined : this.#judge.refusalOf(...asked);
+    return isOpen ? undefined : this.#oracle.refusalOf(...asked);
   }
 
   async #call(call: Call, at: number): Promise<Difference | undefined> {
@@ -162,7 +162,7 @@ class UserRun {
     const isDone = left["failure"] === undefined;
     if (isDone && call.rpc === "AuthEnable" && !this.#isEnabled) {
       this.#isEnabled = true;
-      await this.#both((side) => side.run({ kind: "call", rpc: "Authenticate", request: KEEPER }));
+      await this.#both((side) => side.run({ kind: "call", rpc: "Authenticate", request: ADMIN }));
     }
     if (isDone && call.rpc === "AuthDisable") {
       this.close(); // the watchers' tokens are now invalid, so etcd can no longer check their permissions
@@ -170,17 +170,17 @@ class UserRun {
     }
     if (OWN_ANSWERS.has(call.rpc) && isDone && right["failure"] === undefined) return undefined;
     const difference = this.#compare({ at, what: "response", left, right });
-    if (difference === undefined || isOneOfTwoMistakes(call, [left, right])) return undefined;
-    return (await this.#isMistakeOfStranger(difference, token)) ? undefined : difference;
+    if (difference === undefined || isAmbiguousValidationError(call, [left, right])) return undefined;
+    return (await this.#isInvalidAndUnauthenticated(difference, token)) ? undefined : difference;
   }
 
   /**
    * For an invalid request from an unauthenticated caller, etcd reports the validation error, whereas Keelson reports
    * the authentication error. Returns whether the difference is of that kind.
    */
-  async #isMistakeOfStranger({ left, right }: Difference, token: string | undefined): Promise<boolean> {
+  async #isInvalidAndUnauthenticated({ left, right }: Difference, token: string | undefined): Promise<boolean> {
     if (!this.#isEnabled || !String(left["failure"]).startsWith("code 3: ")) return false;
-    return isDeepStrictEqual(right, await this.#judge.refusalOfToken(token));
+    return isDeepStrictEqual(right, await this.#oracle.refusalOfToken(token));
   }
 
   /**
@@ -222,7 +222,7 @@ class UserRun {
   /** Checks that Keelson has cancelled the watchers whose users lost read access. etcd does not cancel them. */
   async #endForbidden(at: number): Promise<Difference | undefined> {
     for (const watcher of this.#isEnabled ? this.#watchers : []) {
-      const refusal = await this.#judge.refusalOfWatch(watcher.request, watcher.token);
+      const refusal = await this.#oracle.refusalOfWatch(watcher.request, watcher.token);
       if (refusal === undefined) continue;
       const failure = refusalIn(await this.#endOf(watcher.right));
       const difference = this.#compare({ at, what: "watcher cancellation", left: refusal, right: { failure } });

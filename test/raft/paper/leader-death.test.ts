@@ -12,7 +12,7 @@ function followerOfB(setup: Setup = {}): TestReplica {
   return follower;
 }
 
-function toldOfDeath(replica: TestReplica, id: string) {
+function reportDeath(replica: TestReplica, id: string) {
   replica.node.peerDied(id, replica.now);
   return replica.drain();
 }
@@ -20,14 +20,14 @@ function toldOfDeath(replica: TestReplica, id: string) {
 test("after peerDied reports the leader's death, the first follower in order campaigns immediately", () => {
   const follower = followerOfB();
   assert.deepEqual(
-    only(toldOfDeath(follower, "B"), "PreVote").map(({ to }) => to),
+    only(reportDeath(follower, "B"), "PreVote").map(({ to }) => to),
     ["B", "C"],
   );
 });
 
 test("after the leader's death, later followers delay their campaigns and grant votes in the meantime", () => {
   const follower = followerOfB({ id: "C" });
-  assert.deepEqual(toldOfDeath(follower, "B"), []);
+  assert.deepEqual(reportDeath(follower, "B"), []);
   assert.deepEqual(follower.tick(), [], "the next tick may come at once");
   assert.equal(one(follower.step(preVote({ term: 2, from: "A", to: "C" })), "PreVoteResponse").voteGranted, true);
   assert.equal(only(follower.tick(), "PreVote").length, 2);
@@ -40,7 +40,7 @@ test("after the leader's death, later followers delay their campaigns and grant 
 test("a PreVote that arrives just before the leader's death is reported is granted afterwards", () => {
   const follower = followerOfB({ id: "C" });
   assert.deepEqual(follower.step(preVote({ term: 2, from: "A", to: "C" })), []);
-  const answer = one(toldOfDeath(follower, "B"), "PreVoteResponse");
+  const answer = one(reportDeath(follower, "B"), "PreVoteResponse");
   assert.deepEqual([answer.to, answer.voteGranted], ["A", true]);
 });
 
@@ -51,21 +51,21 @@ test("a PreVote from long before the leader's death gets no response, which coul
     follower.tick();
     follower.step(append({ term: 1, to: "C" }));
   }
-  assert.deepEqual(toldOfDeath(follower, "B"), []);
+  assert.deepEqual(reportDeath(follower, "B"), []);
 });
 
 test("peerDied has no effect if the peer is a follower, or if lease reads are enabled", () => {
   const follower = followerOfB();
-  assert.deepEqual(toldOfDeath(follower, "C"), []);
+  assert.deepEqual(reportDeath(follower, "C"), []);
   assert.equal(follower.status.leader, "B");
   const trusting = followerOfB({ leaseReads: true });
-  assert.deepEqual(toldOfDeath(trusting, "B"), []);
+  assert.deepEqual(reportDeath(trusting, "B"), []);
   assert.deepEqual(trusting.step(requestVote({ term: 9, from: "C" })), []);
 });
 
 test("a follower returns to a leader that was wrongly reported dead when the leader's next message arrives", () => {
   const follower = followerOfB();
-  toldOfDeath(follower, "B");
+  reportDeath(follower, "B");
   follower.step(append({ term: 1 }));
   assert.deepEqual([follower.status.role, follower.status.leader, follower.status.term], ["follower", "B", 1]);
 });

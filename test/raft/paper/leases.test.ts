@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";
-import { accepted, append, friendlyAnswer, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
+import { accepted, append, successResponse, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
 import { elect, leader, type Setup, settle, TestReplica } from "./test-replica.ts";
 
 // Followers ignore vote requests for (10 - 1) * 100 ms after a heartbeat. Allowing for 10% clock drift leaves 810 ms.
@@ -244,7 +244,7 @@ test("dissertation §6.4.1 an idle leader requests heartbeat responses often eno
       settle(replica, replica.tick());
       assert.ok(replica.status.lease, `${replication}, tick ${tick}`);
     }
-    assert.ok(friendlyAnswer(one(replica.tick(2).slice(0, 1), "AppendEntries")) !== null);
+    assert.ok(successResponse(one(replica.tick(2).slice(0, 1), "AppendEntries")) !== null);
   }
 });
 
@@ -270,7 +270,7 @@ test("dissertation §6.4.1 an InstallSnapshot response renews the lease and comp
   assert.ok(chunk !== undefined);
   assert.equal(replica.status.lease, false);
   assert.equal(replica.node.readIndex("r", replica.now).accepted, true);
-  replica.node.step(friendlyAnswer(chunk) ?? chunk, replica.now);
+  replica.node.step(successResponse(chunk) ?? chunk, replica.now);
   replica.now += 5_000;
   replica.node.tick(replica.now);
   replica.drain();
@@ -286,7 +286,7 @@ test("dissertation §6.4.1 the disk write that commits the term's first entry co
   replica.node.step(accepted(one(ready.messages, "AppendEntries", "B")), replica.now);
   assert.equal(replica.node.readIndex("r", replica.now).accepted, true);
   assert.equal(replica.status.commitIndex, 0);
-  replica.carryOut(ready);
+  replica.processReady(ready);
   assert.equal(replica.status.commitIndex, 1);
   replica.now += 5_000;
   replica.node.tick(replica.now);

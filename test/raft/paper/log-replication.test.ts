@@ -50,7 +50,7 @@ test("§5.3 the leader counts itself towards the quorum only for entries that it
   const ready = replica.node.ready();
   replica.node.step(accepted(one(ready.messages, "AppendEntries", "B")), replica.now);
   assert.equal(replica.status.commitIndex, 1, "one durable copy of three");
-  replica.carryOut(ready);
+  replica.processReady(ready);
   assert.equal(replica.status.commitIndex, 2);
 });
 
@@ -74,7 +74,7 @@ test("§5.3 a majority of followers can commit an entry before the leader has pe
   const ready = replica.node.ready();
   for (const message of only(ready.messages, "AppendEntries")) replica.node.step(accepted(message), replica.now);
   assert.equal(replica.status.commitIndex, 2);
-  replica.carryOut(ready);
+  replica.processReady(ready);
   replica.drain();
   assert.equal(replica.applied.at(-1)?.index, 2);
 });
@@ -324,7 +324,7 @@ test("§5.3 entries that are overwritten while their disk write is pending do no
   replica.node.step(append({ term: 2, from: "C", entries: log([2]) }), 0);
   const present = replica.node.ready();
   assert.deepEqual(present.entries, log([2]));
-  replica.carryOut(old);
-  replica.carryOut(present);
+  replica.processReady(old);
+  replica.processReady(present);
   assert.deepEqual(replica.terms, [2]);
 });

@@ -67,7 +67,7 @@ export function refused(message: AppendEntries, end: { lastIndex: number; lastTe
 }
 
 /** Returns the response of a peer that accepts every request, or undefined if the message needs no response. */
-export function friendlyAnswer(message: Message): Message | undefined {
+export function successResponse(message: Message): Message | undefined {
   const envelope = { from: message.to, to: message.from, term: message.term };
   switch (message.type) {
     case "PreVote":

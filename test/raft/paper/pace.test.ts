@@ -18,7 +18,7 @@ function receivers(messages: readonly Message[]): string[] {
 }
 
 /** Simulates a lossy network, on which two of every three requests get no response. */
-function loseMuch(replica: TestReplica): void {
+function simulateHeavyLoss(replica: TestReplica): void {
   for (let at = 0; at < 20; at++) {
     replica.propose(`lossy ${at}`);
     replica.tick(4);
@@ -74,7 +74,7 @@ test("thrifty replication: the leader sends to all peers under heavy message los
   const replica = thriftyLeader();
   assert.equal(receivers(replica.propose("thrifty")).length, 2);
   settle(replica, replica.tick(4));
-  loseMuch(replica);
+  simulateHeavyLoss(replica);
   const lossy = replica.propose("lossy");
   assert.equal(receivers(lossy).length, 4);
   settle(replica, lossy);
@@ -87,7 +87,7 @@ test("thrifty replication: the leader sends to all peers under heavy message los
 
 test("thrifty replication: committed entries are not resent before the next heartbeat, even on lossy links", () => {
   const replica = thriftyLeader({ heartbeatTicks: 8 });
-  loseMuch(replica);
+  simulateHeavyLoss(replica);
   settle(replica, replica.tick(8));
   settle(replica, replica.propose("x"), ["B", "C"]);
   assert.equal(replica.status.commitIndex, replica.status.lastIndex);

@@ -62,7 +62,7 @@ test("Ready.mustSync is set for entries, votes and terms, but not for a new comm
   const readyAfter = (act: () => void) => {
     act();
     const ready = replica.node.ready();
-    replica.carryOut(ready);
+    replica.processReady(ready);
     return { hardState: ready.hardState !== undefined, mustSync: ready.mustSync };
   };
   const vote = requestVote({ term: 1 });
@@ -98,7 +98,7 @@ test("committedEntriesPerReadyMax: after a restart the log is applied in batches
   while (replica.node.hasReady()) {
     const ready = replica.node.ready();
     portions.push(ready.committedEntries.length);
-    replica.carryOut(ready);
+    replica.processReady(ready);
   }
   assert.deepEqual(portions, [3, 3, 1]);
   assert.equal(replica.node.lastApplied, 7);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";
-import { accepted, append, friendlyAnswer, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
+import { accepted, append, successResponse, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
 import { elect, leader, settle, TestReplica } from "./test-replica.ts";
 
 test("§8 a leader starts its term with a no-op entry, to establish the commit index", () => {
@@ -284,5 +284,5 @@ test("dissertation §6.4 a response to a heartbeat from an earlier term does not
 test("dissertation §6.4 ReadIndex heartbeats request a response even from up-to-date followers", () => {
   const replica = leader();
   const round = replica.read("r");
-  assert.ok(only(round, "AppendEntries").every((message) => message.replyWanted && friendlyAnswer(message)));
+  assert.ok(only(round, "AppendEntries").every((message) => message.replyWanted && successResponse(message)));
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type InstallSnapshot, type Message, membershipOf } from "../../../src/raft/index.ts";
-import { accepted, append, bytes, friendlyAnswer, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
+import { accepted, append, bytes, successResponse, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
 import { elect, leader, type Setup, settle, TestReplica } from "./test-replica.ts";
 
 const STATE = bytes("state of the machine");
@@ -119,15 +119,15 @@ test("§7 the leader resends a lost snapshot chunk", () => {
 test("§7 a snapshot transfer starts over if the follower restarts partway through", () => {
   const replica = leaderAheadOfC(5);
   const first = one(refusalOfC(replica), "InstallSnapshot", "C");
-  const second = one(replica.step(friendlyAnswer(first) ?? first), "InstallSnapshot", "C");
-  const answer = friendlyAnswer({ ...second, chunk: bytes(""), offset: 0 }) ?? second;
+  const second = one(replica.step(successResponse(first) ?? first), "InstallSnapshot", "C");
+  const answer = successResponse({ ...second, chunk: bytes(""), offset: 0 }) ?? second;
   assert.equal(one(replica.step(answer), "InstallSnapshot", "C").offset, 0);
 });
 
 test("§7 a duplicate InstallSnapshot response does not cause an extra chunk to be sent", () => {
   const replica = leaderAheadOfC(5);
   const first = one(refusalOfC(replica), "InstallSnapshot", "C");
-  const answer = friendlyAnswer(first) ?? first;
+  const answer = successResponse(first) ?? first;
   assert.equal(only(replica.step(answer), "InstallSnapshot").length, 1);
   assert.equal(only(replica.step(answer), "InstallSnapshot").length, 0);
 });
@@ -146,20 +146,20 @@ test("§7 an unresponsive follower gets empty snapshot chunks until it responds"
   assert.ok(chunks.every((message) => message.chunk.byteLength === 0));
   const last = chunks.at(-1);
   assert.ok(last !== undefined);
-  assert.equal(one(replica.step(friendlyAnswer(last) ?? last), "InstallSnapshot", "C").chunk.byteLength, 8);
+  assert.equal(one(replica.step(successResponse(last) ?? last), "InstallSnapshot", "C").chunk.byteLength, 8);
 });
 
 test("§7 stale AppendEntries and InstallSnapshot responses do not abort a snapshot transfer", () => {
   const replica = leaderAheadOfC(5);
   const probe = one(replica.tick(), "AppendEntries", "C");
   const zeroth = one(replica.step(refused(probe, { lastIndex: 1, lastTerm: 1 })), "InstallSnapshot", "C");
-  const first = one(replica.step(friendlyAnswer(zeroth) ?? zeroth), "InstallSnapshot", "C");
+  const first = one(replica.step(successResponse(zeroth) ?? zeroth), "InstallSnapshot", "C");
   assert.deepEqual(replica.step(refused(probe, { lastIndex: 1, lastTerm: 1 })), []);
-  assert.deepEqual(replica.step(friendlyAnswer({ ...first, lastIncludedIndex: 3 }) ?? first), []);
+  assert.deepEqual(replica.step(successResponse({ ...first, lastIncludedIndex: 3 }) ?? first), []);
   const others = only(replica.step(accepted(probe, { matchIndex: 2 })), "InstallSnapshot");
   assert.ok(others.every((message) => message.offset === first.offset));
   assert.equal(replica.status.progress.get("C")?.state, "snapshot");
-  assert.equal(one(replica.step(friendlyAnswer(first) ?? first), "InstallSnapshot", "C").offset, 16);
+  assert.equal(one(replica.step(successResponse(first) ?? first), "InstallSnapshot", "C").offset, 16);
 });
 
 test("§7 a follower reassembles the chunks and replaces its log with the snapshot", () => {
@@ -340,7 +340,7 @@ test("§7 a snapshot transfer completes despite repeated compactions and late re
     replica.node.compact({ index: replica.node.lastApplied, state: bytes("another state, as long") });
     // Wait longer than resendTicks, so that the chunk is resent before its response arrives.
     assert.equal(chunkForC(replica, 7).lastIncludedIndex, 6);
-    const [next] = only(replica.step(friendlyAnswer(last) ?? last), "InstallSnapshot");
+    const [next] = only(replica.step(successResponse(last) ?? last), "InstallSnapshot");
     if (next === undefined) break;
     chunks.push(next);
   }
@@ -368,7 +368,7 @@ test("§7 a follower that installed an older snapshot gets log entries instead o
   for (const text of ["x", "y", "z"]) settle(replica, replica.propose(text), ["B"]);
   replica.node.compact({ index: 9, state: STATE, keepEntries: 3 });
   assert.equal(chunkForC(replica, 60).lastIncludedIndex, 9);
-  const next = one(replica.step(friendlyAnswer(first) ?? first), "AppendEntries", "C");
+  const next = one(replica.step(successResponse(first) ?? first), "AppendEntries", "C");
   assert.deepEqual([next.prevLogIndex, next.entries.length], [6, 3]);
 });
 
@@ -414,6 +414,6 @@ test("§7 a follower can take a local snapshot while a snapshot from the leader 
   assert.equal(newer, ready.snapshot, "an older snapshot must not replace the snapshot in the Ready");
   replica.node.compact({ index: newer.lastIncludedIndex, state: newer.state });
   assert.deepEqual(replica.node.membershipAt(2).voters, ["A", "B", "D"]);
-  replica.carryOut(ready);
+  replica.processReady(ready);
   assert.equal(replica.node.lastApplied, 5);
 });

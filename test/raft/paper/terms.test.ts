@@ -166,7 +166,7 @@ test("Figure 2: a candidate counts its own vote only after the vote is persisted
   const ready = replica.node.ready();
   replica.node.step({ type: "RequestVoteResponse", from: "B", to: "A", term: 1, voteGranted: true }, 0);
   assert.equal(replica.status.role, "candidate");
-  replica.carryOut(ready);
+  replica.processReady(ready);
   assert.equal(replica.status.role, "leader");
 });
 
@@ -179,9 +179,9 @@ test("Figure 2: the completion of earlier disk writes does not make a candidate'
   replica.node.step({ type: "PreVoteResponse", from: "B", to: "A", term: 2, voteGranted: true }, 1_000);
   const vote = replica.node.ready();
   replica.node.step({ type: "RequestVoteResponse", from: "B", to: "A", term: 2, voteGranted: true }, 1_000);
-  for (const older of [entries, question]) replica.carryOut(older);
+  for (const older of [entries, question]) replica.processReady(older);
   assert.equal(replica.status.role, "candidate");
-  replica.carryOut(vote);
+  replica.processReady(vote);
   assert.equal(replica.status.role, "leader");
 });
 
@@ -190,11 +190,11 @@ test("Figure 2: a single voter leads only after persisting its vote, and commits
   replica.node.campaign(0);
   const vote = replica.node.ready();
   assert.equal(replica.status.role, "candidate");
-  replica.carryOut(vote);
+  replica.processReady(vote);
   assert.equal(replica.status.role, "leader");
   const noop = replica.node.ready();
   assert.equal(replica.status.commitIndex, 0);
-  replica.carryOut(noop);
+  replica.processReady(noop);
   assert.equal(replica.status.commitIndex, 1);
 });
 

@@ -17,7 +17,7 @@ import {
   type Ready,
   type Snapshot,
 } from "../../../src/raft/index.ts";
-import { bytes, friendlyAnswer } from "./messages.ts";
+import { bytes, successResponse } from "./messages.ts";
 
 const TICK_MS = 100;
 
@@ -95,12 +95,12 @@ export class TestReplica {
 
   drain(): Message[] {
     const sent: Message[] = [];
-    while (this.node.hasReady()) sent.push(...this.carryOut(this.node.ready()));
+    while (this.node.hasReady()) sent.push(...this.processReady(this.node.ready()));
     return sent;
   }
 
   /** Processes one Ready and returns its messages. Asserts that no message depends on state that is not yet durable. */
-  carryOut(ready: Ready): Message[] {
+  processReady(ready: Ready): Message[] {
     for (const message of ready.messages) this.#requireDurable(message);
     this.persist(ready);
     for (const message of ready.messagesAfterPersist) this.#requireDurable(message);
@@ -140,7 +140,7 @@ export function settle(replica: TestReplica, messages: readonly Message[], from?
   for (let at = 0; at < all.length; at++) {
     assert.ok(all.length < 10_000, "the message exchange does not terminate");
     const message = all[at];
-    const answer = message === undefined ? undefined : friendlyAnswer(message);
+    const answer = message === undefined ? undefined : successResponse(message);
     if (answer !== undefined && (from?.includes(answer.from) ?? true)) all.push(...replica.step(answer));
   }
   return all;
@@ -157,7 +157,7 @@ export function elect(replica: TestReplica, from?: readonly NodeId[]): Message[]
     assert.ok(ticks < 1000, "the node was not elected");
     messages = replica.tick();
     for (let round = 0; round < 2 && !leads(); round++) {
-      const answers = messages.flatMap((message) => friendlyAnswer(message) ?? []);
+      const answers = messages.flatMap((message) => successResponse(message) ?? []);
       messages = answers.filter((answer) => from?.includes(answer.from) ?? true).flatMap((a) => replica.step(a));
     }
   }

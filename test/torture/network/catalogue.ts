@@ -129,7 +129,7 @@ export const FAMILIES = {
 export const NETWORK_FAULTS: readonly NetworkFault[] = Object.values(FAMILIES).flat();
 
 /** Yields faults forever. Each round has one fault from every family, in random order, and rotates within families. */
-export function* drawFaults(prng: Prng): Generator<NetworkFault, never> {
+export function* randomFaults(prng: Prng): Generator<NetworkFault, never> {
   const families = Object.values(FAMILIES).map((faults) => prng.shuffle<NetworkFault>([...faults]));
   for (let round = 0; ; round++) yield* prng.shuffle(families.flatMap((faults) => faults[round % faults.length] ?? []));
 }

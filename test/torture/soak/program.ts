@@ -12,7 +12,7 @@ const ACCOUNTS = 64;
 const LOCKS = 16;
 const PAUSE_MS = { from: 100, to: 900 };
 const LOCK_TTL_SECONDS = 3;
-const LOCK_PATIENCE_MS = 5000;
+const LOCK_TIMEOUT_MS = 5000;
 
 /** The state that all simulated applications of a run share. */
 export interface Common {
@@ -137,7 +137,7 @@ export class Program {
     const { holders, counts, onViolation } = this.#common;
     const name = this.#oneOf("lock/", LOCKS);
     this.#doing = `lock ${name}`;
-    const signal = AbortSignal.timeout(LOCK_PATIENCE_MS);
+    const signal = AbortSignal.timeout(LOCK_TIMEOUT_MS);
     const lock = await this.#client.lock(name, { ttlSeconds: LOCK_TTL_SECONDS, signal }).catch((error: unknown) => {
       if (error instanceof RpcError || signal.aborted) return undefined;
       throw error;

@@ -11,7 +11,7 @@ import { runKeelson } from "../../support/run-program.ts";
 import { mountDataLate, mountLogsLate } from "./late-mounts.ts";
 import { base64, type Pod, rangeOf, segmentWith } from "./pod.ts";
 import { restoreNewestLast, restoreTogether } from "./restores.ts";
-import { CHANCE_MS, KEPT, type Site } from "./site.ts";
+import { EXPOSURE_MS, KEPT, type Site } from "./site.ts";
 import { isNoSpace, VALUE } from "./writers.ts";
 
 const SLOW_DISK_MS = 300;
@@ -61,7 +61,7 @@ async function copySettings(site: Site): Promise<void> {
   copy.extraFlags = [`--initial-advertise-peer-urls=${original.peerUrl}`];
   await site.startUntilAlive(copy);
   await site.stop(original);
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   original.start();
   await site.recovery();
   if (await copy.isReady()) site.violations.add(`a second pod with the settings of ${original.name} became ready`);
@@ -77,7 +77,7 @@ async function cloneMember(site: Site): Promise<void> {
   await using clone = site.createPod({ name: original.name, slot: site.newSlot() });
   await original.copyTo(clone.dataDir);
   await site.startUntilAlive(clone);
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   await Promise.all([clone.stop("SIGKILL"), site.stop(leader, "SIGKILL")]);
   for (const pod of [original, other]) pod.start();
   await site.progress();
@@ -108,7 +108,7 @@ async function restoreAlone(site: Site): Promise<void> {
   await keelson("snapshot", "restore", backup, `--name=${pod.name}`, `--data-dir=${pod.dataDir}`, ...alone);
   rmSync(backup);
   await site.startUntilAlive(pod);
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   await site.progress();
   await site.stop(pod);
   pod.wipe();

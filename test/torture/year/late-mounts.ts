@@ -1,7 +1,7 @@
 // Incidents in which the members restart after a power failure before their disks are mounted.
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { CHANCE_MS, type Site } from "./site.ts";
+import { EXPOSURE_MS, type Site } from "./site.ts";
 import { Volume } from "./volume.ts";
 
 /**
@@ -9,16 +9,16 @@ import { Volume } from "./volume.ts";
  * members being empty at the same time, and a leader admitting an empty member.
  */
 export async function mountDataLate(site: Site): Promise<void> {
-  const [first, second, last] = site.drawOrder();
+  const [first, second, last] = site.shuffledPods();
   await site.stopAll("SIGKILL");
   for (const { volume } of site.pods) volume.unmount();
   await Promise.all([first, second].map((pod) => site.startUntilAlive(pod)));
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   const logged = first.log.length;
   first.volume.mount();
   await site.until(`${first.name} notices its volume`, () => first.log.includes("has changed while", logged));
   await site.startUntilAlive(last);
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   for (const { volume } of [second, last]) volume.mount();
 }
 
@@ -41,7 +41,7 @@ export async function mountLogsLate(site: Site): Promise<void> {
   await site.until("the members report their missing WALs", () =>
     disks.every(({ pod, logged }) => pod.log.includes("if its disk is not mounted yet", logged)),
   );
-  await delay(CHANCE_MS);
+  await delay(EXPOSURE_MS);
   for (const { disk } of disks) disk.mount();
   await site.recovery();
 

@@ -37,7 +37,7 @@ export function largestMemory(pods: readonly Pod[]): number {
 }
 
 /** Returns the total size of the quarantined directories on all volumes. */
-export function bytesAside(pods: readonly Pod[]): number {
+export function quarantinedBytes(pods: readonly Pod[]): number {
   const directories = pods.flatMap(({ dataDir }) => globSync(path.join(dataDir, "member.*")));
   return directories.reduce((sum, directory) => sum + bytesBelow(directory), 0);
 }

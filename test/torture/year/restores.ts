@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { base64, type Pod, segmentWith } from "./pod.ts";
-import { CHANCE_MS, KEPT, type Site } from "./site.ts";
+import { EXPOSURE_MS, KEPT, type Site } from "./site.ts";
 
 /** The minimum number of acknowledged writes between two snapshots. */
 const WRITES_BETWEEN = 50;
@@ -10,7 +10,7 @@ const PRINTED_REMOVAL = /"keelson (member remove (\w+))/;
 
 /** All members start together. Only writes after the newest snapshot may be lost. */
 export async function restoreTogether(site: Site): Promise<void> {
-  const [oldest, older, newest] = site.drawOrder();
+  const [oldest, older, newest] = site.shuffledPods();
   for (const pod of [oldest, older]) await takeSnapshot(site, pod);
   const inNewest = site.writers.counts();
   await takeSnapshot(site, newest);
@@ -37,17 +37,17 @@ export async function restoreNewestLast(site: Site): Promise<void> {
   const logged = newest.log.length;
   newest.start();
   const [, command = "", id] = await site.until(`${newest.name} reports its diverged log`, async () => {
-    await judgeForked(site, newest);
+    await checkDivergedMember(site, newest);
     return PRINTED_REMOVAL.exec(newest.log.slice(logged)) ?? false;
   });
   const noticedMs = performance.now();
   await site.until("the operator's reaction time has passed", async () => {
-    await judgeForked(site, newest);
-    return performance.now() > noticedMs + CHANCE_MS;
+    await checkDivergedMember(site, newest);
+    return performance.now() > noticedMs + EXPOSURE_MS;
   });
   await site.progress();
 
-  await site.runAsPerson(command, others);
+  await site.runAsOperator(command, others);
   await site.until(`${newest.name} has joined again`, () => newest.isReady());
   const copy = `${newest.layout.member}.forked-${id}`;
   assert.ok(segmentWith(path.join(copy, "wal"), onlyInNewest), `${copy} lacks the newest snapshot's last write`);
@@ -81,7 +81,7 @@ async function restoreAll(site: Site): Promise<void> {
   for (const pod of site.pods) pod.restoreSnapshot();
 }
 
-async function judgeForked({ violations }: Site, pod: Pod): Promise<void> {
+async function checkDivergedMember({ violations }: Site, pod: Pod): Promise<void> {
   const [isReady, count] = await Promise.all([pod.isReady(), pod.count(KEPT).catch(() => undefined)]);
   if (isReady) violations.add(`${pod.name} is ready, although its log has diverged`);
   if (count !== undefined) violations.add(`${pod.name} serves a linearizable read, although its log has diverged`);

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../src/base/index.ts";
 import { hubJob } from "../network/hub-job.ts";
 import { EVENTS, FULL_QUOTA, type YearEvent } from "./events.ts";
-import { bytesAside, inMib, type Level, levelViolations, measure, trendOf } from "./levels.ts";
+import { quarantinedBytes, inMib, type Level, levelViolations, measure, trendOf } from "./levels.ts";
 import { Site } from "./site.ts";
 import { VALUE_BYTES } from "./writers.ts";
 
@@ -33,11 +33,11 @@ export interface YearResult {
   /** Each event that ran, with the time from its start until the cluster had recovered. */
   readonly played: readonly { readonly name: string; readonly seconds: number }[];
   /** The number of acknowledged writes that were rolled back by restores. */
-  readonly takenBack: number;
+  readonly rolledBack: number;
   /** The manual commands that were needed. */
   readonly commands: readonly string[];
   readonly levels: readonly Level[];
-  readonly bytesAside: number;
+  readonly quarantinedBytes: number;
   readonly violations: readonly string[];
   /** The members' logs, if there are violations. */
   readonly logDirectory?: string;
@@ -89,14 +89,14 @@ async function playYear(
     await site.recovery();
     for (const [at, event] of plan.entries()) {
       await delay(Math.max(0, 1000 * (((at + 0.5) / plan.length) * seconds - elapsed())));
-      judgeSideEffects(site, `before ${event.name}`);
+      checkSideEffects(site, `before ${event.name}`);
       // The repair limit is based on wall clock time, so simulate the days between events.
       for (const pod of site.pods) pod.ageRepairs(YEAR_MS / plan.length);
       phase = event.name;
       const from = elapsed();
       await event.play(site);
       await site.recovery();
-      judgeSideEffects(site, `during ${event.name}`, event);
+      checkSideEffects(site, `during ${event.name}`, event);
       played.push({ name: event.name, seconds: elapsed() - from });
       onProgress(`${event.name}: ${(elapsed() - from).toFixed(1)} s`);
     }
@@ -104,7 +104,7 @@ async function playYear(
     await delay(Math.max(0, 1000 * (seconds - elapsed())));
     while (site.writers.acknowledged * VALUE_BYTES < QUOTAS * quotaBytes) await site.progress(100);
     await site.recovery();
-    judgeSideEffects(site, "after the last event");
+    checkSideEffects(site, "after the last event");
   } catch (error) {
     site.violations.add(`${phase}: ${messageOf(error)}`);
   }
@@ -113,10 +113,10 @@ async function playYear(
     seconds: elapsed(),
     writtenBytes: site.writers.acknowledged * VALUE_BYTES,
     played,
-    takenBack: site.writers.takenBack,
+    rolledBack: site.writers.rolledBack,
     commands: site.commands,
     levels,
-    bytesAside: bytesAside(site.pods),
+    quarantinedBytes: quarantinedBytes(site.pods),
     violations: [...site.violations, ...levelViolations(levels, quotaBytes)],
   };
 }
@@ -125,7 +125,7 @@ async function playYear(
  * Reports any member exit, member replacement or NOSPACE error since the last call, unless `event` is expected to cause
  * it. Without this check, automatic repair could hide a bug that corrupts files.
  */
-export function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
+export function checkSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
   const names = replaced.splice(0);
   if (names.length > (event?.causesReplacement ? 1 : 0)) violations.add(`${when}, ${names} got a new id`);
   for (const { name, exits } of pods) {
@@ -150,12 +150,12 @@ export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOption
     `seed ${seed}: ${played.length} events in ${Math.round(seconds)} s`,
     `acknowledged: ${inMib(writtenBytes)}, ${(writtenBytes / quotaBytes).toFixed(1)} times the quota`,
     ...names.map((name) => `  ${name}: ${timesOf(name)}`),
-    `rolled back by restores: ${result.takenBack} acknowledged writes`,
+    `rolled back by restores: ${result.rolledBack} acknowledged writes`,
     `commands of a person: ${result.commands.length}`,
     ...result.commands.map((command) => `  ${command}`),
     levelOf("memory"),
     levelOf("disk"),
-    `quarantined by repairs: ${inMib(result.bytesAside)}`,
+    `quarantined by repairs: ${inMib(result.quarantinedBytes)}`,
     ...violationLines(result),
   ].join("\n");
 }

@@ -15,7 +15,7 @@ import { Writers } from "./writers.ts";
 const SIZE = 3;
 const POLL = { intervalMs: 250 };
 /** How long a dangerous situation is left in place, so that any bug has time to cause damage. */
-export const CHANCE_MS = 8000;
+export const EXPOSURE_MS = 8000;
 /** The prefix of keys that are written once. They identify the production data, and no member may lose them. */
 export const KEPT = "kept/";
 
@@ -108,7 +108,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Runs `keelson COMMAND` against `pods` until it succeeds, and records it for the report. */
-  async runAsPerson(command: string, pods: readonly Pod[]): Promise<void> {
+  async runAsOperator(command: string, pods: readonly Pod[]): Promise<void> {
     this.commands.push(`keelson ${command}`);
     const words = [...command.split(" "), `--endpoints=${pods.map(({ clientUrl }) => clientUrl)}`];
     await this.until(`keelson ${command} succeeds`, async () => {
@@ -118,7 +118,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Returns the pods in random order. */
-  drawOrder(): readonly [Pod, Pod, Pod] {
+  shuffledPods(): readonly [Pod, Pod, Pod] {
     const [first, second, third] = this.random.shuffle(this.pods);
     assert.ok(first && second && third);
     return [first, second, third];
@@ -155,7 +155,7 @@ export class Site implements AsyncDisposable {
   async recovery(): Promise<void> {
     const key = base64(`${KEPT}${this.#keptKeys + 1}`);
     await this.until("the cluster has recovered", async () => {
-      for (const pod of this.pods) await this.#requireSound(pod);
+      for (const pod of this.pods) await this.#requireHealthy(pod);
       for (const pod of this.pods) await pod.call("kv/put", { key });
     });
     this.#keptKeys++;
@@ -173,7 +173,7 @@ export class Site implements AsyncDisposable {
     await this.#running;
   }
 
-  async #requireSound(pod: Pod): Promise<void> {
+  async #requireHealthy(pod: Pod): Promise<void> {
     if (!(await pod.isReady())) throw new Error(`${pod.name} is not ready`);
     const { members = [] } = await pod.call("cluster/member/list");
     const listed = members.map(({ name, isLearner }) => (isLearner === true ? `the learner ${name}` : name)).sort();

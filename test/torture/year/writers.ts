@@ -38,7 +38,7 @@ export function counterFault({ known, isInDoubt, restored = known }: Counter, st
 export class Writers {
   acknowledged = 0;
   /** The number of acknowledged writes that were rolled back by restores. */
-  takenBack = 0;
+  rolledBack = 0;
   /** The number of writes that were rejected with NOSPACE. */
   refusedForSpace = 0;
   readonly #service: Pick<Service, "next">;
@@ -94,7 +94,7 @@ export class Writers {
       if (fault !== undefined) this.#violate(`${name}: ${fault}`);
       if (response.succeeded === true) this.acknowledged++;
       if (restored !== undefined) {
-        this.takenBack += Math.max(0, counter.known - stored);
+        this.rolledBack += Math.max(0, counter.known - stored);
         this.#restored.delete(name);
       }
       counter = { known: stored, isInDoubt: false };

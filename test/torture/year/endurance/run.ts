@@ -5,7 +5,7 @@ import { messageOf } from "../../../../src/base/index.ts";
 import { Client } from "../../../../src/client/index.ts";
 import { hubJob } from "../../network/hub-job.ts";
 import { inMib, largestMemory } from "../levels.ts";
-import { judgeSideEffects, type OnProgress, violationLines, withLogDirectory } from "../run.ts";
+import { checkSideEffects, type OnProgress, violationLines, withLogDirectory } from "../run.ts";
 import { Site } from "../site.ts";
 import { ENDURANCE_EVENTS } from "./events.ts";
 import { EXPIRING, Load } from "./load.ts";
@@ -79,7 +79,7 @@ async function playEndurance(
         event = name;
         const outcome = `${name}: ${await play(scene)}`;
         await verify(site, load);
-        judgeSideEffects(site, `during or before ${name}`);
+        checkSideEffects(site, `during or before ${name}`);
         event = undefined;
         outcomes.push(outcome);
         onProgress(`${outcome}; ${inMib(load.bytes)} written`);
@@ -90,7 +90,7 @@ async function playEndurance(
   } catch (error) {
     const when = event === undefined ? "between events" : `during ${event}`;
     site.violations.add(`${when}: ${messageOf(error)}`);
-    judgeSideEffects(site, when);
+    checkSideEffects(site, when);
   }
   clearInterval(sampling);
   const violations = [...site.violations, ...(rounds >= TREND_ROUNDS_MIN ? growthViolations(samples) : [])];
@@ -115,7 +115,7 @@ async function verify(site: Site, load: Load): Promise<void> {
   await site.recovery();
   await site.until("the keys can be read", () => load.verify());
   const hashes = await site.until("the members have the same compaction revision", async () => {
-    const { header } = await site.drawOrder()[0].call("maintenance/status");
+    const { header } = await site.shuffledPods()[0].call("maintenance/status");
     const responses = await Promise.all(
       site.pods.map((pod) => pod.call("maintenance/hashkv", { revision: header.revision })),
     );

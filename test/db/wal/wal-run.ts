@@ -6,7 +6,7 @@ import type { CrashDisk } from "../../../src/lab/simulator/index.ts";
 import type { Snapshot } from "../../../src/raft/index.ts";
 import {
   describe,
-  drawStep,
+  randomStep,
   EMPTY_MODEL,
   type LogModel,
   lastIndexOf,
@@ -30,11 +30,11 @@ export interface Expectation {
   readonly snapshotIndex: number;
 }
 
-export class Life {
+export class WalRun {
   readonly disk: CrashDisk;
   readonly #prng: Prng;
   /** Called before each disk operation, and after the last operation of each `Work`. */
-  readonly #atBoundary: (life: Life, next: DiskOperation | undefined) => void;
+  readonly #atBoundary: (walRun: WalRun, next: DiskOperation | undefined) => void;
   #wal: Wal | undefined;
   #acknowledged = EMPTY_MODEL;
   #written = EMPTY_MODEL;
@@ -44,7 +44,7 @@ export class Life {
 
   constructor(
     disk: CrashDisk,
-    { prng, atBoundary }: { prng: Prng; atBoundary: (life: Life, next: DiskOperation | undefined) => void },
+    { prng, atBoundary }: { prng: Prng; atBoundary: (walRun: WalRun, next: DiskOperation | undefined) => void },
   ) {
     this.disk = disk;
     this.#prng = prng;
@@ -73,7 +73,7 @@ export class Life {
   }
 
   step(): void {
-    const step = drawStep(this.#written, this.#prng);
+    const step = randomStep(this.#written, this.#prng);
     if (step.type === "background") this.#perform(this.wal.background(step));
     if (step.type === "snapshot") this.#saveSnapshot();
     if (step.type === "batch") {
@@ -131,7 +131,7 @@ export class Life {
 }
 
 /** Asserts that the recovered state contains every acknowledged write, and nothing that was never written. */
-export function judge(recovered: Recovered, { acknowledged, written, snapshots, snapshotIndex }: Expectation): void {
+export function checkRecovery(recovered: Recovered, { acknowledged, written, snapshots, snapshotIndex }: Expectation): void {
   const { snapshot, hardState, entries } = recovered;
   const index = snapshot?.lastIncludedIndex ?? 0;
   const found = describe(recovered);

@@ -17,7 +17,7 @@ const REPAIRS = [
   ],
 ] as const;
 
-export function checkOutMended(): string {
+export function checkOutPatched(): string {
   const checkout = checkOut("915ba75");
   for (const [name, fault, repair] of REPAIRS) {
     const file = path.join(checkout, "src/server/tls", name);

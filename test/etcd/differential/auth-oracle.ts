@@ -8,7 +8,7 @@
 // execute it.
 import type { Message } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
-import { BY_KEEPER, type Said, type Side } from "./side.ts";
+import { BY_ADMIN, type NormalizedResponse, type Side } from "./side.ts";
 
 type Op = Message<"RequestOp">;
 type Refused = { readonly failure: string };
@@ -19,7 +19,7 @@ const OPERATIONS_MAX = 128;
 const INVALID_TOKEN = "code 16: etcdserver: invalid auth token";
 const DENIED = "code 7: etcdserver: permission denied";
 
-export class Judge {
+export class AuthOracle {
   readonly #etcd: Side;
 
   constructor(etcd: Side) {
@@ -121,17 +121,17 @@ export class Judge {
   async #keysOf(lease: Message<"LeaseRevokeRequest">["ID"] = 0): Promise<readonly string[]> {
     if (lease === 0) return [];
     const request = { ID: lease, keys: true };
-    const said = await this.#etcd.run({ kind: "call", rpc: "LeaseTimeToLive", request, by: BY_KEEPER });
+    const said = await this.#etcd.run({ kind: "call", rpc: "LeaseTimeToLive", request, by: BY_ADMIN });
     return (said as Message<"LeaseTimeToLiveResponse">).keys ?? [];
   }
 
   async #keysOfAllLeases(): Promise<readonly string[]> {
-    const { kvs = [] } = await this.#etcd.mustCall("Range", EVERY_KEY, BY_KEEPER);
+    const { kvs = [] } = await this.#etcd.mustCall("Range", EVERY_KEY, BY_ADMIN);
     return kvs.flatMap(({ key = "", lease }) => (lease === undefined ? [] : [key]));
   }
 
   async #say(call: Call, token: string | undefined): Promise<Refused | undefined> {
-    const said: Said = await this.#etcd.run(call, { token });
+    const said: NormalizedResponse = await this.#etcd.run(call, { token });
     return typeof said["failure"] === "string" ? { failure: said["failure"] } : undefined;
   }
 }
@@ -139,7 +139,7 @@ export class Judge {
 const NO_PASSWORD = "code 2: auth: authentication failed, password was given for no password user";
 
 /** Converts a response from etcd 3.4.23 into the response that Keelson should return. */
-export function expectedFor(call: Call, said: Said): Said {
+export function expectedFor(call: Call, said: NormalizedResponse): NormalizedResponse {
   // As in etcd 3.6, RoleGet lists the root role's implicit permission.
   if (call.rpc === "RoleGet" && call.request.role === "root" && said["failure"] === undefined) {
     return { ...said, perm: [{ permType: 2, range_end: "\0" }] };
