@@ -1,9 +1,10 @@
-// Measures a member's CPU time for each operation beside 1, 10 and 100 times the history, deleted keys, watchers,
-// leases, users and connections. No answer grows with them, so no cost should.
+// Measures a member's CPU time per operation with 1, 10 and 100 times as much unrelated state: history, deleted keys,
+// watchers, leases, users and connections. The responses do not grow with that state, so the cost should not either.
 //
 //   node bench/bystanders.ts [SECONDS] [SCALE]
 //
-// Each size has a member of its own, with all six kinds at once. They take turns, and a figure is the median of three.
+// Each size has its own member, which holds all six kinds of state. The members are measured alternately, and each
+// result is the median of three rounds.
 import { median } from "../src/base/index.ts";
 import { Client, compare, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
@@ -19,7 +20,7 @@ const ROUNDS = 3;
 const CALLERS = 16;
 /** A count, not a duration, so that a slower member gets the same warm-up. */
 const WARM_UP_CALLS = Math.ceil(4000 * seconds);
-/** At the factor 1. */
+/** The amount of each kind of state at a factor of 1. */
 const SIZES = { versions: 1000, deletedKeys: 1000, watchers: 100, leases: 200, users: 5, connections: 10 };
 const CREDENTIALS = { user: "app", password: "secret" };
 

@@ -8,7 +8,7 @@ export type RegisterOperation = Operation<CasRegisterInput, CasRegisterOutput>;
 
 /** The parameters of a history. Fractions are of all operations. */
 export interface RegisterWorkload extends Workload {
-  /** Values are 0 .. values - 1; the register begins with undefined. */
+  /** Values range from 0 to values - 1. The register is initially undefined. */
   readonly values: number;
   readonly reads: number;
   readonly cas: number;

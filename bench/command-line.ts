@@ -1,4 +1,4 @@
-// Flags, progress and usage errors of the benchmarks' commands.
+// Flag parsing, progress output and usage errors for the benchmark commands.
 
 export function wholeNumber(flag: string, text: string): number {
   return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: a whole number is allowed`);

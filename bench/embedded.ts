@@ -1,6 +1,6 @@
-// Measures how long `open` of keelson/embedded takes, from the package's bundle, and the CPU time that the program and
-// its member need for it. Each round is a new program, and the import counts. The first round, which fills Node's
-// compile cache, has its own row. Needs Linux.
+// Measures the duration of `open` from the keelson/embedded bundle, and the CPU time that it costs the application and
+// the member. Each round runs in a new process and includes the import. The first round, which fills Node's compile
+// cache, has its own row. Requires Linux.
 // Usage: npm run build && node bench/embedded.ts [rounds, default 11]
 import { execFileSync } from "node:child_process";
 import os from "node:os";

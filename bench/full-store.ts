@@ -37,7 +37,10 @@ const SAMPLE_MS = 100;
 const SETTLE_MS = 2000;
 const STEP_MS_MAX = 1_800_000;
 const WINDOW_BYTES = 2 ** 24;
-/** etcd's quota counts the pages of its file. And it would send its log to the new member, instead of a snapshot. */
+/**
+ * etcd's quota counts file pages, so it must be higher. The low snapshot count makes etcd send the new member a
+ * snapshot instead of its log.
+ */
 const ETCD_FLAGS = ["--quota-backend-bytes", "8000000000", "--snapshot-count", "2000"];
 
 /** The members that a step measures, by the name of their row. */
@@ -87,7 +90,7 @@ async function run(side: string): Promise<void> {
   joiner.checkout = options.checkout;
   joiner.addFlags(...(options.flags ?? []));
   const sender = await leader();
-  // Refused until the restarted member has been connected for some seconds.
+  // The request is rejected until the restarted member has been connected for a few seconds.
   await eventually("the member is added", () => post(sender, "cluster/member/add", { peerURLs: [joiner.peerUrl] }));
   const load = await underLoad(write, () =>
     step({ "add a member": [joiner], "add a member (leader)": [sender] }, () => start(joiner)),
@@ -149,8 +152,8 @@ async function measure(
 }
 
 /**
- * Returns a function that ends the measurement, and gives the name and the figures of the row. Members may start
- * meanwhile.
+ * Starts a measurement. The returned function stops it and returns the row's name and values. Members may start during
+ * the measurement.
  */
 async function startMeter(name: string, members: readonly MemberProcess[]): Promise<() => Promise<readonly string[]>> {
   const cpu = () => cpuSeconds(members.map(({ pid }) => pid)) / members.length;
@@ -210,8 +213,8 @@ async function download({ clientUrl }: MemberProcess, method: string, request: U
 }
 
 /**
- * The turn in which Node loads the program doesn't count. It is over when the member answers, before it reads its
- * files.
+ * Starts a member and waits until it serves reads. The event loop iteration in which Node loads the code is excluded
+ * from the measurement. That iteration is over once /livez responds, which is before the member reads its files.
  */
 async function start(member: MemberProcess): Promise<void> {
   member.start();

@@ -1,12 +1,12 @@
-// Deletes many watched keys in a cluster of three processes, by range and by revoking their lease, and compacts them
-// afterwards. Prints the elections and the longest turn of an event loop in each phase. Exits with status 1 after an
-// election.
+// Deletes many watched keys in a three-member cluster, by range and by revoking their lease, and then compacts them.
+// Prints the number of elections and the longest event loop iteration in each phase. Exits with status 1 if there was
+// an election.
 //
 //   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease|ttl]
 //
 // With `--only ttl`, it instead puts keys with a TTL, and measures how late the last of them is deleted.
 //
-// On each member, the watchers divide the keys among themselves.
+// On each member, the key range is split evenly among the watchers.
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Client, op } from "../src/client/index.ts";
@@ -56,7 +56,7 @@ async function run(name: string, { isLeased }: { readonly isLeased: boolean }): 
   const watches = await Promise.all(cluster.members.map(watch));
   await phase(name, async () => {
     const range = { key: base64(keyOf(0)), range_end: base64(keyOf(keys)) };
-    // The request may time out before the deletion is done. The watchers prove that it was.
+    // The request may time out before the deletion finishes, so the watch events confirm its completion.
     await (lease === undefined ? post(0, "kv/deleterange", range) : post(0, "lease/revoke", { ID: lease }));
     await Promise.all(watches.map(({ done }) => done));
   });
@@ -68,7 +68,10 @@ async function run(name: string, { isLeased }: { readonly isLeased: boolean }): 
   });
 }
 
-/** All keys exist at once, and expire as fast as they were put. A trial of a tenth shows how long their TTL must be. */
+/**
+ * Measures TTL expiry. All keys exist at the same time, and expire at the rate at which they were put. A trial run with
+ * a tenth of the keys determines the TTL that this requires.
+ */
 async function expire(): Promise<void> {
   const put = (count: number, ttlSeconds: number) =>
     repeat(WRITERS, times(count / PUTS_PER_TXN), (txn) =>

@@ -1,6 +1,6 @@
-// A login store on an embedded member, and on Redis with a sync per write. A request reads a random session, and writes
-// it again with a new TTL. The sides take turns, and each turn has its row, which shows whether they stay level. Needs
-// Linux.
+// Benchmarks a login session store on an embedded member, and on Redis with a sync per write. Each request reads a
+// random session and rewrites it with a new TTL. The products alternate, and each round prints a row, which shows
+// whether throughput, memory and disk usage remain stable. Requires Linux.
 // Usage: npm run build && node bench/login-store.ts [live keys, default 100000; there are ten times as many requests]
 import assert from "node:assert/strict";
 import path from "node:path";

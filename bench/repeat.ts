@@ -1,6 +1,6 @@
-// A closed loop of callers.
+// Helpers for closed-loop load with a fixed number of concurrent callers.
 
-/** Calls `act` with the numbers from 0 on, `callers` at a time, while `goesOn`. Returns how often it did. */
+/** Calls `act` with 0, 1, 2, ... at a concurrency of `callers` while `goesOn` is true. Returns the call count. */
 export async function repeat(
   callers: number,
   goesOn: (made: number) => boolean,

@@ -1,6 +1,6 @@
-// The simulator's speed on one core. The rows are the cluster of the speed goal (5 replicas, heartbeats every 100 ms,
-// 50 operations per second, all checks on) with and without faults, and the general swarm.
-// simulator.ts runs it.
+// Measures the simulator's speed on one core. The workloads are a fixed reference cluster (5 replicas, heartbeats every
+// 100 ms, 50 operations per second, all checks enabled) with and without faults, and randomly chosen settings. Run it
+// through simulator.ts.
 import os from "node:os";
 import Table from "cli-table3";
 import { defaultDatabase, drawSettings, type RunSettings, simulateSeed } from "../src/lab/simulator/index.ts";
@@ -41,7 +41,7 @@ const table = new Table({
 for (const [name, settings] of rows) {
   process.stderr.write(`${name}\n`);
   const measureFrom = (first: number) => Array.from({ length: runs }, (_, at) => measure(String(first + at), settings));
-  measureFrom(runs + 1); // A campaign runs for minutes: the seconds in which code is compiled don't count.
+  measureFrom(runs + 1); // JIT warm-up, which is negligible in a real batch of seeds
   const results = measureFrom(1);
   const sum = (of: (result: Measured) => number) => results.reduce((total, result) => total + of(result), 0);
   const speed = (result: Measured) => result.virtualMs / result.wallMs;
@@ -84,7 +84,7 @@ function measure(seed: string, settings: (seed: string) => RunSettings): Measure
   return { virtualMs, operations, events, wallMs, cpuMs: (user + system) / 1000 };
 }
 
-/** Nothing fails, and a message takes 5 ms. */
+/** Returns the settings of the reference cluster: no faults, and a message delay of 5 ms. */
 function goalSettings(safetyMs: number): RunSettings {
   const nodes = ["n1", "n2", "n3", "n4", "n5"];
   const { process: drawn, clients } = drawSettings("1");
@@ -113,7 +113,7 @@ function goalSettings(safetyMs: number): RunSettings {
   };
 }
 
-/** The same cluster and load, of whole members with the limits that the database has by default. */
+/** Returns the same cluster and load, but with complete database members that use the default limits. */
 function wholeMembers(goal: RunSettings): RunSettings {
   const nodes = ["a1", "a2", "a3", "a4", "a5"];
   const { tickMs, electionTimeoutTicks, heartbeatTicks } = goal.raft;
@@ -125,7 +125,7 @@ function wholeMembers(goal: RunSettings): RunSettings {
   return { ...goal, nodes, voters: nodes, raft, database: { ...defaultDatabase, backgroundMs: 5, watchers: 3 } };
 }
 
-/** The same cluster and load with the faults that another seed drew. */
+/** Returns the same cluster and load, with the fault settings of a randomly generated run. */
 function withFaults(goal: RunSettings, { network, process: processes, rates }: RunSettings): RunSettings {
   return { ...goal, network, process: processes, rates: { ...rates, operation: goal.rates.operation } };
 }

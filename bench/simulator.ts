@@ -1,4 +1,4 @@
-// Measures the simulator (simulator-rows.ts) bundled, as `keelson simulate` runs it.
+// Bundles and runs simulator-rows.ts, so that the simulator is measured as `keelson simulate` runs it.
 // Usage: node bench/simulator.ts [virtual seconds per run, default 60] [runs per row, default 10]
 import path from "node:path";
 import { pathToFileURL } from "node:url";

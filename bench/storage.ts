@@ -58,7 +58,7 @@ const scatteredGets = Array.from({ length: keys }, (_, at) =>
 );
 const largeValue = new Uint8Array(100_000).fill(0x61);
 
-/** A side is the directory of a checkout. */
+/** Each compared version is identified by the directory of its checkout. */
 const ROWS: readonly Row<string>[] = [
   { name: "embedded open", warmUp: measureOpen, measure: measureOpen },
   { name: "idle member", measure: measureIdle },

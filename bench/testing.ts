@@ -1,5 +1,5 @@
 // Measures keelson/testing, bundled as in the package, on the corrected programs of examples/testing: seeds per second
-// on one core, and the live heap as the seeds go by. Each seed has 30 virtual seconds of faults.
+// on one core, and the live heap over the course of the run. Each seed has 30 virtual seconds of faults.
 // Usage: node bench/testing.ts [seeds per example, default 1000]
 import os from "node:os";
 import Table from "cli-table3";

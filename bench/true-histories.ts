@@ -1,5 +1,5 @@
-// Histories of several kinds of objects with a known verdict, generated from a seed. Clients work on one real object,
-// and every operation takes effect at one moment between its call and its return.
+// Generates linearizable histories of several data types from a seed. The clients operate on one sequential object, and
+// every operation takes effect at a single point between its call and its return.
 import { Prng } from "../src/base/index.ts";
 import type {
   CellValue,
@@ -24,7 +24,7 @@ export interface Workload {
   readonly unknown: number;
 }
 
-/** The real object: it draws the clients' calls, and answers each when it takes effect. */
+/** A sequential implementation: `draw` generates a random operation, and `take` applies it and returns its result. */
 interface TrueObject<Input, Output> {
   draw(prng: Prng): Input;
   take(input: Input): Output;
@@ -41,7 +41,7 @@ interface Pending<Input, Output> {
 /** The oldest lost operation takes effect, or is dropped, once in this many steps on average. */
 const LOST_DELAY_STEPS = 20;
 
-/** A linearizable history of an object. Each step advances the operation of one client, or ends a lost one. */
+/** Generates a linearizable history. Each step advances one client's operation, or applies or drops a lost one. */
 export function generateHistory<Input, Output>(
   { seed, clients, operations, unknown }: Workload,
   object: TrueObject<Input, Output>,
@@ -117,7 +117,7 @@ export function transactionHistory(
   });
 }
 
-/** Adds of 1 to 5, and every third operation a read. */
+/** Generates a counter history: increments of 1 to 5, with one third of the operations being reads. */
 export function counterHistory(workload: Workload): readonly Operation<CounterInput, CounterOutput>[] {
   let sum = 0;
   return generateHistory<CounterInput, CounterOutput>(workload, {
@@ -130,7 +130,7 @@ export function counterHistory(workload: Workload): readonly Operation<CounterIn
   });
 }
 
-/** Adds of new elements, and every tenth operation a read. */
+/** Generates a set history: additions of unique elements, with one tenth of the operations being reads. */
 export function setHistory(workload: Workload): readonly Operation<SetInput, SetOutput>[] {
   const held: number[] = [];
   let added = 0;
@@ -144,7 +144,10 @@ export function setHistory(workload: Workload): readonly Operation<SetInput, Set
   });
 }
 
-/** Enqueues of new values, and as many dequeues; `isFilledFirst`: those come in the second half only. */
+/**
+ * Generates a queue history with about as many dequeues as enqueues. With `isFilledFirst`, all enqueues come before the
+ * dequeues.
+ */
 export function queueHistory(
   workload: Workload & { readonly isFilledFirst: boolean },
 ): readonly Operation<QueueInput, QueueOutput>[] {

@@ -1,10 +1,10 @@
-// Loaded into a member by large-deletion.ts: measures the CPU time of the longest turn of its event loop. Unlike the
-// wall time, that depends little on other processes.
+// Preloaded into a member by turns.ts. Measures the CPU time of the member's longest event loop iteration, which,
+// unlike wall time, barely depends on other processes.
 import { renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { isMainThread } from "node:worker_threads";
 
-/** On SIGUSR2, the longest turn since the last signal is written to DIRECTORY/PID, in ms. */
+/** On SIGUSR2, the longest iteration since the last signal is written to DIRECTORY/PID, in ms. */
 export const DIRECTORY_VARIABLE = "KEELSON_TURNS_DIRECTORY";
 
 const directory = process.env[DIRECTORY_VARIABLE];

@@ -1,4 +1,4 @@
-// The benchmark's side of turn-probe.ts: loads the probe into members, and asks them for their longest turn.
+// Loads turn-probe.ts into members, and queries the duration of their longest event loop iteration.
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -22,7 +22,7 @@ export class Turns {
     });
   }
 
-  /** The longest turn since the last call, in ms of CPU time. */
+  /** Returns the longest event loop iteration since the last call, in ms of CPU time. */
   async longestMs(member: MemberProcess): Promise<number> {
     const file = path.join(this.#notes, String(member.pid));
     rmSync(file, { force: true });

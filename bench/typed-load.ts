@@ -1,4 +1,4 @@
-// Load through the typed client, and the members' CPU time that it costs.
+// Generates load through the typed client, and measures its CPU cost on the members.
 import { type Client, op } from "../src/client/index.ts";
 import type { Cluster } from "../test/support/cluster/cluster.ts";
 import { cpuSeconds } from "./peer/usage.ts";
@@ -17,7 +17,7 @@ export async function putMany(client: Client, count: number, keyAt: (at: number)
   });
 }
 
-/** `work` resolves with its number of operations. `cpuUs` is that of all members together, per operation. */
+/** Runs `work`, which resolves with its operation count. `cpuUs` is the CPU time per operation of all members. */
 export async function costOf(
   { members }: Cluster,
   work: () => Promise<number>,

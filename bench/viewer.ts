@@ -29,9 +29,7 @@ const KINDS: Readonly<Record<string, keyof Shift>> = {
   snapshotIndex: "index",
 };
 
-/**
- * Zooms and pans, and takes the time that the page's script needs for each step. Text, because it runs in the browser.
- */
+/** A browser script that zooms and pans the timeline, and returns the duration of each step. */
 const ZOOM_AND_PAN = `(async () => {
   const canvas = document.querySelector(".timeline canvas");
   const taken = [];

@@ -1,5 +1,5 @@
-// The least that a server in Node can do for a call: it answers each request with fixed bytes, and first makes a record
-// durable if the request has a value.
+// A minimal Node.js server that serves as the baseline for the cost of a call. It responds to each request with fixed
+// bytes. If the request carries a value, the server first writes a record and syncs it to disk.
 // Usage: node floor-server.ts LOG_FILE SOCKET
 import { constants, openSync, writeFileSync, writeSync } from "node:fs";
 import net from "node:net";

@@ -13,12 +13,12 @@ import { redisVersion } from "../locks/servers.ts";
 import { threadMicroseconds } from "../peer/usage.ts";
 import type { Order } from "./program.ts";
 
-/** The sides take this many turns per row, so that a change of the machine's load hits all. */
+/** The products alternate this many times per row, so that a change in the machine's load affects all of them. */
 const TURNS = 4;
 
 interface Side extends AsyncDisposable {
   readonly name: string;
-  /** The program's, and its server's. */
+  /** The process IDs of the application and its server. */
   readonly pids: readonly number[];
   run(order: Order): Promise<void>;
 }

@@ -1,5 +1,5 @@
-// The program of one side of main.ts. It starts its server, reports that server's process id, and makes the calls that
-// it is ordered to make.
+// The application process that main.ts starts for each product. It starts the product's server, reports the server's
+// process ID, and then makes the calls that main.ts requests.
 // Usage: node program.ts DIRECTORY keelson CHECKOUT | DIRECTORY floor | DIRECTORY redis
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import type * as Keelson from "../../src/client/index.ts";
 import type { HeldLock, Locks } from "./locks.ts";
 
-/** With the client of the sources in `checkout`. */
+/** Connects with the client from the source tree in `checkout`. */
 export async function connect(endpoints: readonly string[], checkout: string): Promise<Locks> {
   const { Client, op }: typeof Keelson = await import(pathToFileURL(path.join(checkout, "src/client/index.ts")).href);
   const client = new Client({ endpoints });

@@ -1,9 +1,9 @@
-// The interface behind which both libraries run the same workload.
+// The common lock interface that lets both libraries run the same workload.
 
 export interface Locks {
   /** Waits for the lock. The library renews it until it is released. */
   lock(name: string, ttlSeconds: number): Promise<HeldLock>;
-  /** Undefined if the lock has a holder. */
+  /** Returns undefined if the lock is already held. */
   tryLock(name: string, ttlSeconds: number): Promise<HeldLock | undefined>;
   get(key: string): Promise<string | undefined>;
   put(key: string, value: string): Promise<void>;

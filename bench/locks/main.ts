@@ -1,4 +1,4 @@
-// `npm run bench:locks`: Keelson's lock beside redlock on Redis, under the same load, pauses and kills.
+// `npm run bench:locks`: compares Keelson's lock with redlock on Redis, under the same load, pauses and crashes.
 import { parseArgs } from "node:util";
 import { median } from "../../src/base/index.ts";
 import { RELEASES } from "../../test/releases/releases.ts";
@@ -122,7 +122,7 @@ async function runRestarts(): Promise<void> {
   }
 }
 
-/** The results of all rounds, for each side. The sides take turns going first. */
+/** Returns the results of all rounds for each product. The order of the products rotates between rounds. */
 async function inTurns<Result>(name: string, measure: (side: Side) => Promise<Result>): Promise<Result[][]> {
   const turns = sides.map((side) => ({ side, results: [] as Result[] }));
   for (let round = 0; round < rounds; round++) {

@@ -1,4 +1,4 @@
-// The procedures of the comparison. None of them knows which library it runs on.
+// The scenarios of the lock benchmark. They are independent of the lock library.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -67,7 +67,7 @@ export async function pauseHolder(side: Side): Promise<{ readonly plain: boolean
   const name = randomUUID();
   const keys = { plain: `plain-${name}`, guarded: `guarded-${name}` };
 
-  // A guard that refuses every write would look perfect.
+  // Control case: a guard that rejected every write would otherwise get a perfect result.
   await successor.call("lock", name, LONG_TTL_SECONDS);
   await successor.call("putGuarded", name, keys.guarded, "control");
   assert.equal(await successor.call("get", keys.guarded), "control", "the guard accepts the holder's write");
@@ -109,13 +109,13 @@ export async function killHolder(side: Side): Promise<readonly number[]> {
   }
   holder.signal("SIGKILL");
   const killedMs = performance.now();
-  // On an overloaded machine a holder can lose a lock before it is killed. That is no sample.
+  // On an overloaded machine, the holder can lose a lock before it is killed. Discard such samples.
   return (await Promise.all(takeOvers)).filter((atMs) => atMs > killedMs).map((atMs) => (atMs - killedMs) / 1000);
 }
 
 /**
- * Servers crash and restart while a lock is held. True if a second worker then gets the lock, and the holder has no
- * sign of a loss.
+ * Crashes and restarts servers while a lock is held. Returns true if a second worker can then acquire the lock although
+ * the holder has not been notified of a loss.
  */
 export async function crashServers(side: Side, count: number): Promise<boolean> {
   const [holder, rival] = await Promise.all([side.worker(0), side.worker(1)]);

@@ -27,7 +27,7 @@ class RecordingRedlock extends Redlock {
 }
 
 export function connect(endpoints: readonly string[]): Locks {
-  // ioredis reconnects by itself. Without a listener it would print every failed attempt.
+  // ioredis reconnects automatically. Without a listener it would print every failed attempt.
   const servers = endpoints.map((endpoint) => new Redis(endpoint).on("error", () => {}));
   const store = servers[0] ?? assert.fail("no endpoint");
   const redlock = new RecordingRedlock(servers, { retryCount: 0 });
@@ -71,7 +71,7 @@ export function connect(endpoints: readonly string[]): Locks {
   };
 }
 
-/** A majority refuses to grant a lock that has a holder, and to release one that has expired. */
+/** Ignores the error that redlock throws when it cannot acquire a held lock, or cannot release an expired one. */
 function ignoreRefusal(error: unknown): undefined {
   if (error instanceof ExecutionError) return undefined;
   throw error;

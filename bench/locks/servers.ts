@@ -16,10 +16,10 @@ export interface Servers extends AsyncDisposable {
   crashAndRestart(count: number): Promise<void>;
 }
 
-/** The first member to crash is the leader. `checkout`: other sources than this clone's. */
+/** Starts a cluster from the source tree in `checkout`, or from this one by default. The leader is crashed first. */
 export async function startKeelson(checkout?: string): Promise<Servers> {
   const cluster = await Cluster.start({ product: "keelson", size: SERVER_COUNT, ...(checkout && { checkout }) });
-  // Clients use the first endpoint. If that were the leader only by chance, two clusters could not be compared.
+  // Clients use the first endpoint. Always list the leader first, so that results are comparable between clusters.
   const firstLeader = await cluster.leader();
   return {
     endpoints: [...cluster.clientUrls.slice(firstLeader), ...cluster.clientUrls.slice(0, firstLeader)],

@@ -1,4 +1,4 @@
-// A side of the comparison: three servers, and the worker processes that use them.
+// One of the compared setups: three servers, and the worker processes that use them.
 import { checkOut, type Release } from "../../test/releases/releases.ts";
 import type { Library } from "./locks.ts";
 import { type Servers, startKeelson, startRedis } from "./servers.ts";
@@ -7,7 +7,7 @@ import { Worker } from "./worker.ts";
 export interface Setup {
   readonly name: string;
   readonly library: Library;
-  /** Other sources of Keelson's client than this clone's. */
+  /** The source tree to load Keelson's client from. Defaults to this repository. */
   readonly checkout?: string;
   readonly startServers: () => Promise<Servers>;
 }
@@ -22,7 +22,7 @@ export const SETUPS: readonly Setup[] = [
   },
 ];
 
-/** The members and the client of an earlier release. */
+/** Returns a setup that uses the server and the client of an earlier release. */
 export function setupOf(release: Release): Setup {
   const checkout = checkOut(release);
   return { name: release, library: "keelson", checkout, startServers: () => startKeelson(checkout) };
@@ -42,13 +42,13 @@ export class Side implements AsyncDisposable {
     return new Side(setup, await setup.startServers());
   }
 
-  /** The worker with this index. It starts on first use and then stays, so that its code stays compiled. */
+  /** Returns the worker with this index. It is started on first use and then reused, so that its JIT stays warm. */
   async worker(index: number): Promise<Worker> {
     this.#workers[index] ??= await this.startWorker();
     return this.#workers[index];
   }
 
-  /** A connected worker that belongs to the caller. */
+  /** Starts and connects a new worker. The caller must dispose of it. */
   async startWorker(): Promise<Worker> {
     const worker = new Worker(this.setup.library, this.servers.endpoints, this.setup.checkout);
     await worker.call("get", "any key");

@@ -1,4 +1,4 @@
-// A process that uses locks at its parent's command. It loads only the library that it uses.
+// A worker process that runs lock commands sent by its parent. It loads only the library that it uses.
 // Usage: node worker-program.ts keelson|redlock CHECKOUT ENDPOINT...
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
@@ -91,7 +91,7 @@ export interface Request {
   readonly parameters: readonly unknown[];
 }
 
-// A command that fails ends the process, and the parent rejects its calls.
+// If a command fails, the process exits, and the parent rejects all pending calls.
 process.on("message", async ({ id, command, parameters }: Request) => {
   process.send?.({ id, result: await Reflect.apply(COMMANDS[command], undefined, parameters) });
 });

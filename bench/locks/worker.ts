@@ -1,4 +1,4 @@
-// The parent's handle of a worker process.
+// Starts a worker process and sends it commands over IPC.
 import { type ChildProcess, fork } from "node:child_process";
 import path from "node:path";
 import { ROOT } from "../../test/support/repository.ts";

@@ -1,5 +1,5 @@
-// An alarm that is finer than Node's timers, which count whole milliseconds. It receives a time of `process.hrtime`,
-// and answers at that time.
+// A worker thread that acts as a high-resolution timer, because Node's timers count whole milliseconds. It receives a
+// `process.hrtime` deadline, and posts a message when the deadline is reached.
 import { parentPort } from "node:worker_threads";
 
 const neverNotified = new Int32Array(new SharedArrayBuffer(4));

@@ -1,5 +1,5 @@
-// The rows that compare the typed client with a peer's, each on its own product: the throughput of one Node program,
-// and its cost per call.
+// Compares Keelson's typed client with the clients of other products, each against its own server. Measures the
+// throughput of one Node process and its CPU cost per call.
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
@@ -7,7 +7,7 @@ import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { certificatesFor } from "../../test/support/wire/certificates.ts";
 
-/** The program's CPU time per call, in µs. */
+/** `cpu` is the client process's CPU time per call, in µs. */
 export interface ClientMeasured {
   readonly perSecond: number;
   readonly cpu: number;
@@ -22,7 +22,7 @@ export interface Target {
 const run = promisify(execFile);
 const PROGRAM = path.join(import.meta.dirname, "client-program.ts");
 
-/** The leader comes first: otherwise chance would decide how far the calls go. */
+/** Lists the leader's endpoint first, so that the number of network hops per call does not depend on chance. */
 export async function targetOf(cluster: Cluster): Promise<Target> {
   const { product, clientUrls } = cluster;
   const leader = await cluster.leader();

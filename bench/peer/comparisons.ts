@@ -1,4 +1,4 @@
-// The comparisons of `npm run bench`: for each peer, its rows and the servers that they need.
+// Defines the comparisons of `npm run bench`: the workloads for each peer product, and the servers that they need.
 
 import { execFileSync } from "node:child_process";
 import { unlinkSync } from "node:fs";
@@ -22,7 +22,7 @@ import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-
 
 const WARM_UP_SECONDS_MAX = 2;
 const ROUND_TRIPS_MS = [1, 20];
-/** A larger load has one round. */
+/** A bulk load of more keys than this runs for only one round. */
 const REPEATED_KEYS_MAX = 100_000;
 const MEBIBYTE = 2 ** 20;
 
@@ -32,7 +32,7 @@ export interface Settings {
   readonly seconds: number;
   /** The sizes of the bulk loads. */
   readonly keys: readonly number[];
-  /** Only the rows whose name contains this. */
+  /** Runs only the rows whose name contains this string. */
   readonly only: string;
   readonly secure: boolean;
   /** Receives the figures of each row when it is done. */
@@ -40,9 +40,9 @@ export interface Settings {
 }
 
 export interface Comparison {
-  /** The peer, with its version. */
+  /** Returns the peer product's name and version. */
   readonly title: () => string;
-  /** The programs that it lacks on this machine, if any. */
+  /** Returns a message if a required program is not installed, and otherwise false. */
   readonly missing: () => string | false;
   readonly run: (settings: Settings) => Promise<Figure[]>;
 }
@@ -74,7 +74,7 @@ export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   ],
 ] satisfies [string, Comparison][]);
 
-/** With its own dependencies and bundle, so that it starts as fast as it did. */
+/** Checks out the release with its own dependencies and bundle, so that its startup time is representative. */
 function released(): Server {
   const checkout = checkOut(RELEASE);
   unlinkSync(path.join(checkout, "node_modules"));
@@ -124,7 +124,7 @@ function besideFloor(settings: Settings): Promise<Figure[]> {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
     const floor = servers.use(await Floor.start());
     await fillKeys(cluster);
-    // Beside etcd, the members have also run the other rows, which warms their code.
+    // Warm up the JIT with the other workloads, as happens in the comparison with etcd.
     for (const row of LOOP_ROWS) await measureRow(cluster, row, settings.seconds);
     return { keelson: (seconds) => measureRow(cluster, put, seconds), peer: (seconds) => floor.measure(seconds) };
   };
@@ -144,7 +144,7 @@ async function measureChosen<Side>(
   return await measureInTurns(chosen, await start(servers), { rounds, onRow });
 }
 
-/** The outage comes last: a restarted member has to compile its code again. */
+/** The failover row comes last, because a restarted member loses its JIT-compiled code. */
 function clusterRows(settings: Settings): Row<Cluster>[] {
   const command: Row<Cluster> = {
     name: "CLI get command",
@@ -202,7 +202,7 @@ function delayedRows(links: DelayedLinks, settings: Settings): Row<Cluster>[] {
   );
 }
 
-/** Each round of these starts its own members. */
+/** Returns the rows that start new members for each round. */
 function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
   const loadRow = (count: number): Row<Server> => ({
     name: `${count.toLocaleString("en-US")} keys loaded`,
@@ -240,7 +240,7 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
   ];
 }
 
-/** A row whose warm-up is a round that doesn't count. */
+/** Creates a row that warms up with one extra round, whose result is discarded. */
 function warmedRow<Side>(
   name: string,
   { seconds }: Settings,

@@ -1,9 +1,8 @@
-// Links between members with the delay of a network, made of the cluster's proxies. The delay needs neither root nor
-// netem.
+// Adds network latency between members by using the cluster's proxies, which requires neither root nor netem.
 //
-// Every chunk is held for half the round trip, in each direction. The proxies share this process with the load
-// generator, so they add a delay of their own that grows with the load. A probe therefore measures the round trip,
-// through a proxy of the same kind.
+// Every chunk is delayed by half the round-trip time in each direction. The proxies run in the same process as the load
+// generator, so they add extra latency that grows with the load. A probe therefore measures the actual round-trip time
+// through an identical proxy.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
@@ -18,10 +17,10 @@ import { portOf } from "../../test/support/cluster/ports.ts";
 const PROBE_PAUSE_MS = 10;
 
 export class DelayedLinks implements AsyncDisposable {
-  /** The sum of both directions, without what the proxies add. */
+  /** The configured round-trip time, excluding the proxies' own overhead. */
   readonly roundTripMs: number;
   readonly #alarm = new Worker(new URL("alarm-thread.ts", import.meta.url));
-  /** In the order of their times, because all have the same delay. The alarm is set for the first. */
+  /** The delayed chunks, sorted by deadline because all have the same delay. The timer is set for the first. */
   readonly #held: { readonly dueNs: bigint; readonly release: () => void }[] = [];
 
   constructor(roundTripMs: number) {
@@ -39,7 +38,7 @@ export class DelayedLinks implements AsyncDisposable {
     return cluster;
   }
 
-  /** The result of `work`, and the median round trip of one byte to an echo server meanwhile, in ms. */
+  /** Runs `work` while pinging an echo server. Returns its result and the median round-trip time in ms. */
   async roundTripDuring<Result>(work: () => Promise<Result>): Promise<readonly [Result, number]> {
     await using echo = net.createServer({ noDelay: true }, (socket) => socket.on("error", () => {}).pipe(socket));
     await once(echo.listen(0, "127.0.0.1"), "listening");
@@ -49,7 +48,7 @@ export class DelayedLinks implements AsyncDisposable {
     proxies.intercept(() => this.#delayed());
     const probe = net.connect({ host: "127.0.0.1", port: Number(new URL(proxies.urls[0] ?? "").port), noDelay: true });
     resources.defer(() => void probe.destroy());
-    await ping(probe); // it includes the connection's setup
+    await ping(probe); // not counted, because it includes connection setup
 
     const times: number[] = [];
     let isWorking = true;

@@ -3,7 +3,7 @@ import type { LeanClient } from "./lean-client.ts";
 import { encodePut, keyOf, METHODS } from "./requests.ts";
 import { answered } from "./throughput.ts";
 
-/** Few enough that no put is refused: etcd allows 5,000 unapplied entries. */
+/** Low enough that no put is rejected: etcd allows 5,000 unapplied entries. */
 export const IN_FLIGHT = 200;
 
 /** Puts the keys with numbers in [0, `keys`), and returns the puts per second. */

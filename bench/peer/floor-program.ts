@@ -1,5 +1,5 @@
-// One of the three processes of floor.ts. With the ports of followers it leads. It prints its own port when it is
-// ready.
+// One of the three processes of the baseline in floor.ts. It acts as the leader if it is given follower ports, and
+// prints its own port when it is ready.
 // Usage: node floor-program.ts LOG_FILE RECORD_BYTES [PORT...]
 import { once } from "node:events";
 import { constants, openSync, writeSync } from "node:fs";
@@ -21,7 +21,7 @@ const server = net.createServer({ noDelay: true }, serve);
 await once(server.listen(0, "127.0.0.1"), "listening");
 console.log(portOf(server));
 
-/** A record is acknowledged when it is on this disk and, if there are followers, on one of theirs. */
+/** Acknowledges each record once it is on the local disk and, on the leader, also on one follower's disk. */
 function serve(sender: net.Socket): void {
   let receivedBytes = 0;
   let written = 0;

@@ -39,7 +39,7 @@ export class Floor implements AsyncDisposable {
     return new Floor(directory, client, programs.move());
   }
 
-  /** Writes one record after the other. */
+  /** Writes records sequentially for the given duration. */
   async measure(seconds: number): Promise<Pick<Measured, "operations" | "perSecond" | "p50" | "p99" | "latencies">> {
     const latencies: number[] = [];
     const begin = performance.now();

@@ -1,5 +1,6 @@
-// A gRPC client with minimal cost for the load generator. Requests are encoded in advance, frames are parsed by hand,
-// and the output of one turn of the event loop leaves in one write. It trusts the server, so it is only for measuring.
+// A low-overhead gRPC client for the load generator. Requests are encoded in advance, frames are parsed by hand, and
+// the output of each event loop iteration is sent in one write. It does not validate responses, so use it only for
+// benchmarks.
 import net from "node:net";
 import tls from "node:tls";
 import { FLAG, FRAME, PREFACE, readUint32, SETTING } from "../../src/protocol/http2/frames.ts";
@@ -12,7 +13,7 @@ const WINDOW_BYTES = 1_073_741_824;
 const FRAME_HEAD_BYTES = 9;
 const PREFIX_BYTES = 5;
 
-/** The header block of every call of a method, for example "/etcdserverpb.KV/Put". */
+/** Encodes the request header block for a method such as "/etcdserverpb.KV/Put". */
 export function headersOf(path: string): Uint8Array {
   return encodeHeaders([
     { name: ":method", value: "POST" },
@@ -26,9 +27,9 @@ export function headersOf(path: string): Uint8Array {
 
 /** The receiver of a stream's responses. */
 export interface Listener {
-  /** A whole message, valid during the call. */
+  /** Receives a complete message. The bytes are valid only during the call. */
   message(bytes: Uint8Array): void;
-  /** The stream has ended. 0 is success, -1 a lost connection. */
+  /** Called when the stream ends, with the gRPC status (0 for success), or -1 if the connection was lost. */
   ended(status: number): void;
 }
 
@@ -41,7 +42,7 @@ interface Stream {
   filled: number;
 }
 
-/** One connection. */
+/** A single HTTP/2 connection. */
 export class LeanClient {
   readonly #socket: net.Socket;
   readonly #decoder = new HeaderDecoder({ listBytesMax: 1_000_000 });
@@ -81,7 +82,7 @@ export class LeanClient {
     });
   }
 
-  /** A unary call. The request comes from `framed`. */
+  /** Makes a unary call. The request must already have its gRPC length prefix. */
   call(headers: Uint8Array, request: Uint8Array, listener: Listener): void {
     const stream = this.#open(headers, listener);
     this.#output.frame(FRAME.data, { flags: FLAG.endStream, stream }, request);

@@ -1,5 +1,4 @@
-// The rows of a new cluster: its memory while idle, and after a bulk load its memory, its disk use and the time to
-// restart a member.
+// Measurements on a new cluster: idle memory usage, and memory usage, disk usage and restart time after a bulk load.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -12,14 +11,14 @@ type Kind = Pick<ClusterOptions, "product" | "checkout" | "secure">;
 
 export interface Loaded {
   readonly perSecond: number;
-  /** The largest of the three members. */
+  /** The maximum over the three members. */
   readonly residentBytes: number;
   readonly diskBytes: number;
   /** From the restart of a killed member to its first linearizable read. */
   readonly restartSeconds: number;
 }
 
-/** The memory of the largest member of a new cluster of three that has had no client for `seconds`. */
+/** Starts a three-member cluster, leaves it idle for `seconds`, and returns the highest memory usage of a member. */
 export async function measureIdle(
   kind: Kind,
   seconds: number,

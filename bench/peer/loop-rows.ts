@@ -1,4 +1,4 @@
-// The rows that are closed loops: puts, gets, transactions, lease renewals, ranges.
+// The closed-loop workloads: puts, gets, transactions, lease renewals and ranges.
 import assert from "node:assert/strict";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { fill, IN_FLIGHT } from "./fill.ts";
@@ -23,7 +23,7 @@ const PUTS_PER_TXN = 10;
 export interface LoopRow {
   readonly name: string;
   readonly clients: number;
-  /** Makes the calls. `prepare` creates the data that they need. */
+  /** Creates the data that the workload needs, and returns the function that makes one call. */
   readonly prepare: (cluster: Cluster, connections: readonly LeanClient[]) => Promise<Loop["call"]>;
 }
 
@@ -69,7 +69,7 @@ export async function fillKeys(cluster: Cluster): Promise<void> {
   for (const connection of connections) connection.close();
 }
 
-/** One connection, or the ones that the clients share; prepares and measures a row. */
+/** Opens the connections that the clients share, then prepares and measures a workload. */
 export async function measureRow(cluster: Cluster, row: LoopRow, seconds: number): Promise<Measured> {
   const connections = await connectTo(cluster, row.clients);
   const call = await row.prepare(cluster, connections);

@@ -1,5 +1,5 @@
-// Three NATS servers on 127.0.0.1 with a key-value bucket that is as durable as a cluster of ours: three replicas, and
-// a sync per write.
+// Starts three NATS servers on 127.0.0.1, with a key-value bucket that is as durable as a Keelson cluster: three
+// replicas, and a sync per write.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
@@ -12,10 +12,10 @@ import { RunningProgram } from "../../test/support/run-program.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import type { Target } from "./client-rows.ts";
 
-/** Not from the PATH: Debian 12's is too old to sync every write. */
+/** The server on the PATH is not used, because Debian 12's version is too old to sync every write. */
 const SERVER = "/opt/nats/usr/sbin/nats-server";
 const REPLICAS = 3;
-/** client-program.ts opens it. */
+/** The bucket that client-program.ts opens. */
 const BUCKET = "bench";
 /** A request that arrives before the servers have elected a leader is never answered. */
 const REQUEST_TIMEOUT_MS = 1000;
@@ -31,7 +31,7 @@ export function skipWithoutNats(): string | false {
   return !existsSync(SERVER) && `${SERVER} not found; on Debian: .ci/from-testing nats`;
 }
 
-/** Such as 2.15.1. */
+/** Returns the server's version, such as 2.15.1. */
 export function natsVersion(): string {
   return /\bv(\d\S*)/.exec(spawnSync(SERVER, ["--version"], { encoding: "utf8" }).stdout)?.[1] ?? "unknown";
 }

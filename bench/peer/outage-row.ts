@@ -1,4 +1,4 @@
-// The row for the write outage after the leader is killed.
+// Measures failover time: how long writes are unavailable after the leader is killed.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
@@ -10,7 +10,7 @@ const WATCHED_MS_MAX = 30_000;
 const LATE_MS = 100;
 const REQUEST = encodePut(keyOf(900_000_002));
 
-/** The longest time without an acknowledged put at the surviving members, around the leader's death, in seconds. */
+/** Kills the leader, and returns the longest gap between acknowledged puts on the other members, in seconds. */
 export async function measureOutage(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
   const others = cluster.members.filter((_, index) => index !== leader);

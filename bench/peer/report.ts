@@ -1,4 +1,4 @@
-// The results as a table for people and as JSON for programs.
+// Compares the benchmark results of two products, and formats them as text or Markdown tables.
 import Table from "cli-table3";
 import { median } from "../../src/base/index.ts";
 
@@ -12,7 +12,7 @@ export interface Figure {
   /** One value per round. */
   readonly keelson: readonly number[];
   readonly peer: readonly number[];
-  /** A value of all rounds together, which takes the place of the median. */
+  /** A value computed over the samples of all rounds. If present, it is reported instead of the median. */
   readonly pooled?: { readonly keelson: number; readonly peer: number };
 }
 
@@ -49,7 +49,7 @@ export function tableOf(figures: readonly Compared[], peer: string): string {
   return table.toString();
 }
 
-/** Without `peer`, it continues a table. */
+/** Formats the results as a Markdown table. If `peer` is undefined, omits the header to continue an earlier table. */
 export function markdownOf(figures: readonly Compared[], peer: string | undefined): string {
   const lines = figures.map(({ row, figure, unit, keelsonMedian, peerMedian, ratio }) => {
     return `| ${row} | ${figure} | ${short(keelsonMedian)} ${unit} | ${short(peerMedian)} ${unit} | ${times(ratio)} |`;
@@ -58,12 +58,12 @@ export function markdownOf(figures: readonly Compared[], peer: string | undefine
   return [`| workload | metric | keelson | ${peer} | ratio |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
 }
 
-/** Without failures on either side there is nothing to compare. */
+/** Formats a ratio. It is NaN, and left blank, if both values are zero, as with failure counts. */
 function times(ratio: number): string {
   return Number.isNaN(ratio) ? "" : ratio.toFixed(2);
 }
 
-/** A figure with three significant digits, or all digits before the point. */
+/** Formats a number with about three significant digits, keeping all digits before the decimal point. */
 export function short(value: number): string {
   if (!Number.isFinite(value)) return "-";
   if (value >= 1000) return Math.round(value).toLocaleString("en-US");

@@ -13,7 +13,7 @@ export const METHODS = {
   watch: headersOf("/etcdserverpb.Watch/Watch"),
 };
 
-/** The size of a value, and the number of distinct keys, in every row. */
+/** The value size in every workload. */
 const VALUE_BYTES = 256;
 const VALUE = new Uint8Array(VALUE_BYTES).fill(0x61);
 
@@ -22,7 +22,7 @@ function request<Schema extends DescMessage>(schema: Schema, message: MessageIni
   return Buffer.concat([prefixOf(bytes), bytes]);
 }
 
-/** The key of a number: 16 bytes. */
+/** Returns the 16-byte key with the given number. */
 export function keyOf(number: number): Uint8Array {
   return Buffer.from(`key-${String(number).padStart(12, "0")}`);
 }
@@ -35,12 +35,12 @@ export function encodeGet(key: Uint8Array, { serializable }: { readonly serializ
   return request(pb.RangeRequestSchema, { key, serializable });
 }
 
-/** The keys with numbers in [0, `count`). */
+/** Encodes a range request for the keys with numbers in [0, `count`). */
 export function encodeRange(count: number): Uint8Array {
   return request(pb.RangeRequestSchema, { key: keyOf(0), rangeEnd: keyOf(count) });
 }
 
-/** A transaction that puts the keys from `first` on. */
+/** Encodes a transaction that puts `puts` consecutive keys, starting at `first`. */
 export function encodeTxn(first: number, puts: number): Uint8Array {
   const success = Array.from({ length: puts }, (_, at) => ({
     request: { case: "requestPut" as const, value: { key: keyOf(first + at), value: VALUE } },
@@ -70,7 +70,7 @@ export function encodeWatch(key: Uint8Array, rangeEnd: Uint8Array = new Uint8Arr
 export function eventsIn(watchResponse: Uint8Array): number {
   let events = 0;
   for (let at = 0; at < watchResponse.length; ) {
-    const tag = watchResponse[at++] ?? 0; // its fields have numbers below 16
+    const tag = watchResponse[at++] ?? 0; // a single byte, because all field numbers are below 16
     let value = 0;
     for (let byte = 128, scale = 1; byte >= 128; scale *= 128) {
       byte = watchResponse[at++] ?? 0;

@@ -1,21 +1,24 @@
-// A row of the benchmark, and its measurement on two sides in turns.
+// Defines a benchmark row (one workload), and measures it alternately on Keelson and on the peer product.
 import { quantile } from "../../src/base/index.ts";
 import { progress } from "../command-line.ts";
 import type { Figure } from "./report.ts";
 
-/** The value of one figure in one round. More is better only for a rate, whose unit is "/s". A p99 has its samples. */
+/**
+ * The value of one metric in one round. Higher is better only for rates, whose unit is "/s". A p99 reading also carries
+ * its latency samples.
+ */
 export type Reading = readonly [figure: string, value: number, unit: string, samples?: readonly number[]];
 
-/** A p99 of fewer samples would rest on fewer than 20 slow ones. */
+/** With fewer samples, the p99 would be based on fewer than 20 slow operations. */
 const P99_SAMPLES_MIN = 2000;
 
 export interface Row<Side> {
   readonly name: string;
-  /** One round on one side. It gives the same figures every time. */
+  /** Runs one round against one product. Must return the same set of metrics every time. */
   readonly measure: (side: Side) => Promise<readonly Reading[]>;
-  /** Servers run for months, so the first seconds, which compile code and fill caches, count on neither side. */
+  /** Runs before the measurement, so that JIT compilation and cache warming are excluded for both products. */
   readonly warmUp?: (side: Side) => Promise<unknown>;
-  /** For a row that takes minutes. */
+  /** Limits the number of rounds, for a workload that takes minutes. */
   readonly roundsMax?: number;
 }
 
@@ -65,7 +68,7 @@ async function measureFigures<Side>(
   });
 }
 
-/** Of all rounds together. NaN: they have too few samples. */
+/** Returns the p99 over the samples of all rounds, or NaN if there are too few samples. */
 function p99Of(readings: readonly Reading[]): number {
   const all = readings.flatMap(([, , , samples = []]) => samples);
   return all.length < P99_SAMPLES_MIN ? Number.NaN : (quantile(all, 0.99) ?? Number.NaN);

@@ -1,4 +1,4 @@
-// The rows for start-up times of whole processes: a command, and a new member.
+// Measures the startup time of a CLI command and of a new member.
 import { execFile } from "node:child_process";
 import { cpSync } from "node:fs";
 import path from "node:path";
@@ -7,7 +7,7 @@ import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster
 import { ROOT } from "../../test/support/repository.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 
-/** The fastest run counts: only other processes make a run slower. */
+/** The number of runs. The fastest is reported, because the others were slowed down only by other processes. */
 const COMMANDS = 10;
 
 const run = promisify(execFile);
@@ -34,7 +34,7 @@ export async function measureCommand({ product, members }: Cluster): Promise<num
   return Math.min(...times);
 }
 
-/** The launcher as the package has it. That of a clone would first search the sources for changes. */
+/** Builds the launcher as it is packaged. The launcher in a clone would first scan the sources for changes. */
 async function packagedLauncher(): Promise<string> {
   if (packageRoot === undefined) {
     packageRoot = temporaryDirectory();
@@ -45,7 +45,7 @@ async function packagedLauncher(): Promise<string> {
   return path.join(packageRoot, "bin", "keelson");
 }
 
-/** From the start of a single empty member to its first linearizable read, in seconds. */
+/** Returns the seconds from starting a single empty member to its first linearizable read. */
 export async function measureStart(options: ClusterOptions): Promise<number> {
   await using cluster = await Cluster.create(options);
   const member = cluster.member(0);

@@ -89,7 +89,7 @@ export function percentiles(latencies: readonly number[]): Pick<Measured, "p50" 
   return { p50: quantile(latencies, 0.5) ?? Number.NaN, p99: quantile(latencies, 0.99) ?? Number.NaN, latencies };
 }
 
-/** The listener of a unary call whose answer does not matter. */
+/** Returns a listener for a unary call that ignores the response and reports only success or failure. */
 export function answered(done: (ok: boolean) => void): { message: () => void; ended: (status: number) => void } {
   return { message: () => undefined, ended: (status) => done(status === 0) };
 }

@@ -9,7 +9,7 @@ export function cpuSeconds(pids: readonly (number | undefined)[]): number {
   return pids.reduce((sum: number, pid) => sum + (pid === undefined ? 0 : readCpuTicks(pid)), 0) / TICKS_PER_SECOND;
 }
 
-/** The CPU time of the living threads of a process so far, in µs. Unlike `cpuSeconds`, it resolves single calls. */
+/** The CPU time of a process's live threads so far, in µs. Unlike `cpuSeconds`, it is precise enough for one call. */
 export function threadMicroseconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
   const nanosecondsOf = (id: string) => Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8"), 10);
@@ -21,7 +21,7 @@ export function residentBytes(pid: number): number {
   return statusBytes(pid, "VmRSS");
 }
 
-/** The resident memory that is not a mapped file, and that the kernel therefore can't reclaim, bytes. */
+/** The resident memory that is not a mapped file, and that the kernel therefore can't reclaim, in bytes. */
 export function anonymousBytes(pid: number): number {
   return statusBytes(pid, "RssAnon");
 }

@@ -1,5 +1,5 @@
-// The rows of a store in use: deleted keys, watchers of prefixes, paged lists, large values, and keys that expire. Both
-// products get Keelson's typed client.
+// Application-style workloads: deleted keys, prefix watchers, paginated lists, large values and expiring keys. Both
+// products are accessed through Keelson's typed client.
 import assert from "node:assert/strict";
 import { Client } from "../../src/client/index.ts";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
@@ -14,15 +14,15 @@ const LARGE_VALUE = new Uint8Array(100_000).fill(0x61);
 
 interface Use {
   readonly name: string;
-  /** Once for each cluster. */
+  /** Loads the workload's data. Runs once per cluster. */
   readonly fill?: (client: Client) => Promise<unknown>;
-  /** Before each round. Its result is disposed of afterwards. */
+  /** Runs before each round. The result is disposed of after the round. */
   readonly prepare?: (client: Client, cluster: Cluster) => Promise<Disposable | undefined>;
   /** Resolves with the number of operations. */
   readonly work: (client: Client) => Promise<number>;
 }
 
-/** The sizes are for rounds of 2 s or more. Shorter rounds are trials, whose rows are named by their smaller sizes. */
+/** Returns the workloads. For trial rounds shorter than 2 s, the data sizes and the row names are scaled down. */
 export function useRows(seconds: number): Row<Cluster>[] {
   const scaled = (size: number): number => Math.ceil(size * Math.min(1, seconds / 2));
   const [deleted, watchers, listed] = [scaled(100_000), scaled(10_000), scaled(50_000)];

@@ -11,14 +11,14 @@ const STREAMS = 100;
 export interface WatchMeasured {
   readonly events: number;
   readonly perSecond: number;
-  /** From a put's call to its event at the last of the watchers, ms. */
+  /** The time from sending a put until the last watcher receives its event, in ms. */
   readonly p50: number;
   readonly p99: number;
   readonly latencies: readonly number[];
   readonly serverCpu: number;
 }
 
-/** `watchers` of one key, on 100 streams at most; each put waits until all have seen the one before. */
+/** Measures `watchers` watchers of one key on at most 100 streams. Each put waits until all have seen the last. */
 export async function measureFanOut(
   cluster: Cluster,
   { watchers, seconds }: { readonly watchers: number; readonly seconds: number },
@@ -63,7 +63,7 @@ export async function measureFanOut(
   };
 }
 
-/** One watcher, under `rate` puts per second. */
+/** Measures the event latency of one watcher at `rate` puts per second. */
 export async function measureWatchLatency(
   cluster: Cluster,
   { rate, seconds }: { readonly rate: number; readonly seconds: number },
@@ -83,7 +83,7 @@ export async function measureWatchLatency(
   const pids = cluster.members.map(({ pid }) => pid);
   const before = cpuSeconds(pids);
   const begin = performance.now();
-  // All through one connection: the events come in the order of the calls.
+  // Send all puts on one connection, so that the events arrive in call order.
   const [connection] = connections;
   for (let sent = 0; sent < rate * seconds; ) {
     const due = Math.floor(((performance.now() - begin) / 1000) * rate);
