@@ -1,13 +1,13 @@
 // Flag parsing, progress output and usage errors for the benchmark commands.
 
 export function wholeNumber(flag: string, text: string): number {
-  return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: a whole number is allowed`);
+  return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: must be a whole number`);
 }
 
 export function positiveNumber(flag: string, text: string): number {
   return /^[\d.]+$/.test(text) && Number(text) > 0
     ? Number(text)
-    : fail(`--${flag} ${text}: a number above 0 is allowed`);
+    : fail(`--${flag} ${text}: must be a positive number`);
 }
 
 export function progress(text: string): void {

@@ -218,7 +218,7 @@ async function download({ clientUrl }: MemberProcess, method: string, request: U
  */
 async function start(member: MemberProcess): Promise<void> {
   member.start();
-  await eventually(`${member.name} answers`, async () => (await fetch(`${member.clientUrl}/livez`)).text(), {
+  await eventually(`${member.name} responds`, async () => (await fetch(`${member.clientUrl}/livez`)).text(), {
     timeoutMs: STEP_MS_MAX,
   });
   if (member.product === "keelson") await turns.longestMs(member);
@@ -228,7 +228,7 @@ async function start(member: MemberProcess): Promise<void> {
 /** Waits until the member has all keys, which a linearizable read proves. */
 async function serving(member: MemberProcess): Promise<void> {
   const read = async () => !member.isRunning || post(member, "kv/range", { key: btoa("key") });
-  await eventually(`${member.name} answers a read`, read, { timeoutMs: STEP_MS_MAX });
+  await eventually(`${member.name} serves a read`, read, { timeoutMs: STEP_MS_MAX });
   if (!member.isRunning) throw new Error(`${member.name} has exited`);
 }
 

@@ -85,7 +85,7 @@ async function redis(): Promise<Side> {
   const client = new Redis({ host: "127.0.0.1", port, enableAutoPipelining: true });
   return {
     name: `Redis ${redisVersion()}`,
-    pid: server.pid ?? assert.fail("Redis runs"),
+    pid: server.pid ?? assert.fail("Redis is not running"),
     directory: server.directory,
     read: (key) => client.get(key),
     write: (key, value) => client.set(key, value, "EX", TTL_SECONDS),

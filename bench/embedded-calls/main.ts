@@ -26,8 +26,8 @@ interface Side extends AsyncDisposable {
 const { values } = parseArgs({ options: { calls: { type: "string", default: "1000" }, beside: { type: "string" } } });
 const calls = Number(values.calls);
 const release = RELEASES.find((one) => one === values.beside);
-if (!Number.isInteger(calls / TURNS) || calls <= 0) fail(`--calls ${values.calls}: allowed is a multiple of ${TURNS}`);
-if (release !== values.beside) fail(`--beside ${values.beside}: allowed is ${RELEASES.join(", ")}`);
+if (!Number.isInteger(calls / TURNS) || calls <= 0) fail(`--calls ${values.calls}: must be a multiple of ${TURNS}`);
+if (release !== values.beside) fail(`--beside ${values.beside}: must be one of ${RELEASES.join(", ")}`);
 
 await using stack = new AsyncDisposableStack();
 const sides = [stack.use(await start("keelson", ["keelson", ROOT]))];
@@ -84,7 +84,7 @@ async function start(name: string, words: readonly string[]): Promise<Side> {
 
 function answerOf(program: ChildProcess): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const exited = (status: unknown): void => reject(new Error(`a side's program has exited with ${status}`));
+    const exited = (status: unknown): void => reject(new Error(`a benchmark process exited with status ${status}`));
     program.once("exit", exited).once("message", (message) => {
       program.off("exit", exited);
       resolve(message);

@@ -36,7 +36,7 @@ let written = 0;
 process.on("message", async ({ method, count }: Order) => {
   for (let call = 0; call < count; call++) {
     if (method === "put") await store.put(`key/${written++ % KEYS}`);
-    else assert.ok((await store.get(`key/${call % Math.min(written, KEYS)}`)) === VALUE, "a get has the value");
+    else assert.ok((await store.get(`key/${call % Math.min(written, KEYS)}`)) === VALUE, "get returned a wrong value");
   }
   process.send?.("done");
 });

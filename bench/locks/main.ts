@@ -28,7 +28,7 @@ Needs redis-server. With the defaults it takes about 6 minutes.
   --warm-up N   locks that each side acquires before the loads are measured (24000)
   --no-redlock  omits the redlock columns, and needs no redis-server
   --only PART   load, occasional, pause, kill or restart; may be repeated
-  --beside REV  adds a column for this release, such as ${RELEASES.at(-1)}; needs the history of git
+  --beside REV  adds a column for this release, such as ${RELEASES.at(-1)}; needs the git history
 `;
 
 /** Most of the warm-up uses the fastest load. The shares add up to 1. */
@@ -65,12 +65,12 @@ else await run();
 async function run(): Promise<void> {
   if (rounds === 0 || seconds === 0) fail("--rounds and --seconds must be at least 1");
   for (const part of values.only)
-    if (!Object.hasOwn(PARTS, part)) fail(`--only ${part}: allowed is ${Object.keys(PARTS).join(", ")}`);
+    if (!Object.hasOwn(PARTS, part)) fail(`--only ${part}: must be one of ${Object.keys(PARTS).join(", ")}`);
   const hasRedlock = !values["no-redlock"];
   const missing = hasRedlock && skipWithout("redis-server");
   if (missing !== false) fail(missing);
   const release = RELEASES.find((one) => one === values.beside);
-  if (release !== values.beside) fail(`--beside ${values.beside}: allowed is ${RELEASES.join(", ")}`);
+  if (release !== values.beside) fail(`--beside ${values.beside}: must be one of ${RELEASES.join(", ")}`);
   const setups = SETUPS.filter(({ library }) => hasRedlock || library !== "redlock");
   if (release !== undefined) setups.splice(1, 0, setupOf(release));
 

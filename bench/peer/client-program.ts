@@ -50,7 +50,7 @@ const LIBRARIES: Readonly<Record<string, (endpoints: string[], certificates?: Ca
 
 const [library = "", method = "", seconds = "", certificates = "{}", ...endpoints] = process.argv.slice(2);
 const calls = await LIBRARIES[library]?.(endpoints, certificates === "{}" ? undefined : JSON.parse(certificates));
-if (calls === undefined || (method !== "put" && method !== "get")) throw new Error("see the first line of this file");
+if (calls === undefined || (method !== "put" && method !== "get")) throw new Error("unknown library or method");
 
 // Keys are put in order, so the last one shows whether an earlier round has put them all.
 if (method === "get" && !(await calls.get(numberedKey(KEYS - 1)))) await callEach(calls.put, (made) => made < KEYS);

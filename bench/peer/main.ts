@@ -9,13 +9,13 @@ import { type Compared, compare, type Figure, markdownOf, tableOf } from "./repo
 
 const HELP = `Usage: npm run bench -- --peer etcd|nats|floor [--quick] [options]
 
-Compares a cluster of three with a peer's on this machine: the same client program, in turns, each with its defaults.
+Compares three-member clusters of Keelson and a peer product, alternately, with the same client and default settings.
 
   --peer etcd       all rows; for another version put its programs first on the PATH
   --peer nats       the client library, compared with NATS KV; .ci/from-testing nats installs the server
   --peer floor      sequential puts, compared with a baseline that only sends and syncs the bytes
-  --peer release    the members of the last release, with today's client on both sides
-  --peer keelson    all rows on two equal sides, which shows the noise
+  --peer release    the previous release's server, with the current client on both sides
+  --peer keelson    Keelson against itself, which shows the measurement noise
   --quick           short rounds, 20,000 keys: a first impression in a few minutes
   --rounds N        rounds of every row (5; quick: 2); a load of more than 100,000 keys has one
   --seconds N       length of a round (5; quick: 2)
@@ -25,8 +25,8 @@ Compares a cluster of three with a peer's on this machine: the same client progr
   --json FILE       write everything as JSON, again after each row
   --markdown        print the table as Markdown
 
-Each row is printed when it is done. A p99 is that of all rounds together, and needs 2,000 samples.
-Ratios above 1 mean that keelson is better. Whether a figure means anything depends on how idle the machine is.
+Each row is printed when it is done. The p99 is computed over all rounds, and needs 2,000 samples.
+Ratios above 1 mean that keelson is better. Results are reliable only on an idle machine.
 `;
 
 const { values } = parseArgs({
@@ -59,10 +59,10 @@ if (values.help) {
 }
 
 async function run(peer: string): Promise<void> {
-  const comparison = COMPARISONS.get(peer) ?? fail(`--peer ${peer}: allowed is ${[...COMPARISONS.keys()].join(", ")}`);
+  const comparison = COMPARISONS.get(peer) ?? fail(`--peer ${peer}: must be one of ${[...COMPARISONS.keys()].join(", ")}`);
   if (rounds === 0) fail("--rounds must be at least 1");
   if ((peer === "nats" || peer === "floor") && (secure || values.keys !== undefined))
-    fail(`--peer ${peer} has no rows for --tls or --keys`);
+    fail(`--peer ${peer} does not support --tls or --keys`);
   const missing = comparison.missing();
   if (missing !== false) fail(missing);
   const name = comparison.title();
