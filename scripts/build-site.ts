@@ -1,7 +1,7 @@
 // `npm run site`: builds the pages of web/ as static files in dist/site/. With --if-stale, only if a source has
 // changed.
 //
-// The pages work from any web host, from a sub-path, and from file://, where browsers refuse module scripts, worker
+// The pages work from any web host, from a sub-path, and from file://, where browsers block module scripts, worker
 // files and font files. So each page is one classic script, a worker is text inside it, and the fonts are in the style
 // sheet.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -33,8 +33,8 @@ const options: BuildOptions = {
 };
 
 /**
- * Puts the switches for "Break it" into the simulator of the playground. Everything else is built from the source as it
- * is.
+ * Patches the switchable bugs of the "Break it" feature into the playground's simulator. All other code is built
+ * unmodified.
  */
 const plantedBugs: Plugin = {
   name: "planted-bugs",
@@ -53,9 +53,7 @@ const plantedBugs: Plugin = {
   },
 };
 
-/**
- * Every schema of zod has methods that write it as JSON Schema. The playground calls none, and its download is limited.
- */
+/** Stubs out zod's JSON Schema export, which the playground never uses, to reduce the download size. */
 const withoutJsonSchema: Plugin = {
   name: "without-json-schema",
   setup({ onResolve, onLoad }) {
@@ -66,7 +64,7 @@ const withoutJsonSchema: Plugin = {
       contents: `const absent = () => () => { throw new Error("this page was built without JSON Schema"); };
         export { absent as createStandardJSONSchemaMethod, absent as createToJSONSchemaMethod };`,
     }));
-    // Only those methods call the processors. One helper beside them also serves other properties of a schema.
+    // Only those methods call the processors. Keep `aggregateChecks`, which other schema properties also use.
     onResolve({ filter: /core\/json-schema-processors\.js$/ }, ({ path: asked, importer, resolveDir }) =>
       path.basename(importer) === "schemas.js"
         ? { path: path.join(resolveDir, asked), namespace: "processors" }
@@ -91,7 +89,7 @@ const withoutUnusedZodUtilities: Plugin = {
   },
 };
 
-/** The playground runs scenarios, and the systems `full` and `join` have none. So it never explains their rules. */
+/** Omits the rule descriptions of the `full` and `join` systems, which have no scenarios for the playground to run. */
 const withoutOtherRules: Plugin = {
   name: "without-other-rules",
   setup({ onLoad }) {
@@ -157,12 +155,12 @@ const fileText: Plugin = {
 };
 
 /**
- * The trace viewer saves itself with a trace: as a named function, its script can ask for its own text, also from
- * file://.
+ * The trace viewer can save a copy of itself together with a trace. Wrapping its script in a named function lets the
+ * script read its own source, even on file://.
  */
 const SELF = "function keelsonPage(){";
 
-/** Builds all pages. Throws when a source is wrong; esbuild has printed where. */
+/** Builds all pages. Throws on a compile error, whose location esbuild has already printed. */
 export async function buildSite({ outDirectory = site } = {}): Promise<void> {
   const bundle = async (entryPoints: Record<string, string>, ...own: Plugin[]) => {
     const plugins = [fileText, ...own, withoutUnusedReexports];

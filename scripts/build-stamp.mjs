@@ -1,4 +1,4 @@
-// The stamps of a clone's builds. bin/is-current.sh explains and checks them.
+// Stamp files that record when a clone was last built. bin/is-current.sh explains and checks them.
 // Plain JavaScript for Node 18, because scripts/setup.mjs runs under the user's Node.
 import { spawnSync } from "node:child_process";
 import { renameSync, utimesSync, writeFileSync } from "node:fs";
@@ -13,8 +13,8 @@ export function isCurrent(name) {
 }
 
 /**
- * Runs `build`, whose output includes `file`, and then stamps it. The stamp has the time of the beginning, so an edit
- * during the build makes it stale. It is replaced atomically, because several builds may run at once.
+ * Runs `build`, whose output includes `file`, and then writes the stamp. The stamp's mtime is the start of the build,
+ * so an edit during the build makes it stale. It is replaced atomically, because several builds may run at once.
  */
 export async function buildAndStamp(name, file, build) {
   const began = new Date();

@@ -1,4 +1,4 @@
-// `npm run check`, the part on imports: prints what is wrong, one line each, and exits with status 1.
+// The import check of `npm run check`. Prints one line per violation, and exits with status 1 if there are any.
 import path from "node:path";
 import { checkImports } from "./import-rules.ts";
 

@@ -1,4 +1,4 @@
-// `npm run check`: every check that does not run the product, side by side; prints the output of those that fail.
+// `npm run check`: runs all static checks in parallel, and prints the output of those that fail.
 import { spawn } from "node:child_process";
 import path from "node:path";
 

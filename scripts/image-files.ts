@@ -20,13 +20,11 @@ const PACKAGE_FILES = [
   "dist/keelson.cdx.json",
 ];
 /**
- * The programs have a copy of lmdb's JavaScript, but its package leads to the binary, and has the binary's licenses.
+ * Packages with native addons. lmdb's JavaScript is bundled, but its package is still needed to locate the binary, and
+ * contains the binary's licenses.
  */
 const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
-/**
- * The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left
- * out.
- */
+/** Matches a dependency's runtime files and license. C sources, types and other platforms' binaries are omitted. */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
 /** The Debian packages of the shared libraries. */
 const SYSTEM_PACKAGES = ["libc6", "libgcc-s1", "libstdc++6"];
@@ -65,8 +63,8 @@ function dependencyFiles(): readonly string[] {
 }
 
 /**
- * Loads the addons, and copies what the dynamic linker has mapped then: exactly the binaries of this platform, and
- * their libraries.
+ * Loads the addons, and copies every shared object that is then mapped. This selects exactly this platform's binaries
+ * and their libraries.
  */
 async function addNativeCode(): Promise<void> {
   for (const name of NATIVE_PACKAGES) await import(name);
@@ -76,9 +74,7 @@ async function addNativeCode(): Promise<void> {
     copy(file, file.startsWith(`${SOURCE}/`) ? path.join(PACKAGE, path.relative(SOURCE, file)) : file);
 }
 
-/**
- * The licenses of the libraries, and their versions: these identify the sources, and vulnerability scanners read them.
- */
+/** Adds the system libraries' licenses and versions. The versions identify the sources, and scanners read them. */
 function addSystemPackageRecords(): void {
   const records = readFileSync("/var/lib/dpkg/status", "utf8").split("\n\n");
   for (const name of SYSTEM_PACKAGES) {

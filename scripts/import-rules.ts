@@ -136,7 +136,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** The top-level folders, from the bottom up. None imports a later one, whatever its layers are allowed. */
+/** The top-level folders, from the bottom up. A folder must not import a later one, even if MAY_IMPORT allows it. */
 const FOLDER_ORDER = [
   "base",
   "raft",
@@ -188,8 +188,8 @@ export interface ImportReport {
 
 /**
  * Checks the imports of all TypeScript files in `root`/src, web, test and bench. A file that dependency-cruiser did not
- * read is a violation, and so is a tree without files: with a compiler that it does not know it reads nothing and finds
- * nothing wrong.
+ * read is a violation, and so is an empty tree. This matters because, with an unsupported TypeScript version,
+ * dependency-cruiser silently reads nothing and reports success.
  */
 export async function checkImports(root: string, { cruiser = cruise } = {}): Promise<ImportReport> {
   const files = sourceFiles(root);
@@ -216,7 +216,7 @@ async function cruiseFiles(
     validate: true,
     ruleSet: { forbidden: forbidden() },
     doNotFollow: { path: "node_modules" },
-    tsPreCompilationDeps: true, // a type is part of a boundary, too
+    tsPreCompilationDeps: true, // type-only imports must follow the rules too
     enhancedResolveOptions: {
       extensions: [".ts", ".tsx"],
       exportsFields: ["exports"],
@@ -281,7 +281,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
       to: { path: "^src/[^/]+/", pathNot: "/index\\.ts$" },
     },
     { name: "no-cycle", severity: "error", from: {}, to: { circular: true } },
-    // "node": what `/// <reference types="node" />` names, the types in @types/node.
+    // "node" comes from `/// <reference types="node" />`, and refers to @types/node.
     { name: "unresolved", severity: "error", from: {}, to: { couldNotResolve: true, pathNot: "^node$" } },
     {
       name: "no-node-in-pure",

@@ -1,12 +1,12 @@
-// Writes package-lock.json: `npm run lock` after a change of dependencies in package.json. `npm run lock -- DIRECTORY`
-// does so for another project.
+// Writes package-lock.json. Run `npm run lock` after changing the dependencies in package.json, or `npm run lock --
+// DIRECTORY` for another project.
 //
-// Two things make a plain `npm install` the wrong tool. An old Node makes npm choose older versions, so npm runs under
-// the project's own Node. And a registry mirror may hold the platform packages of one system only; npm then leaves the
-// others out of the lock silently, and every later `npm ci` refuses it. This script names them all, so that the lock
-// serves every system. It also leaves out which Node each package wants: all run under the project's own, but npm may
-// install them with an old one, which would skip the optional packages that want a newer Node, and with them the native
-// half of a tool.
+// A plain `npm install` is not enough, for three reasons:
+// - Under an old Node, npm chooses older package versions. This script runs npm under the project's own Node.
+// - A registry mirror may have the platform-specific packages for only one system. npm then silently omits the others,
+//   and every later `npm ci` rejects the lockfile. This script adds the packages for all platforms.
+// - All packages run under the project's Node, but npm may install them under an older one. It would then skip optional
+//   packages that require a newer Node, such as a tool's native binary. This script removes the `engines` fields.
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ function parsePlatform(name) {
   return { cpu: [cpu], libc: [libc], os: [os] };
 }
 
-/** Adds the optional platform packages that `lock` refers to and does not hold; gives their names. */
+/** Adds the optional platform packages that `lock` references but does not contain, and returns their names. */
 function completePlatforms(lock) {
   const added = [];
   for (const [where, entry] of Object.entries(lock.packages)) {
@@ -49,7 +49,7 @@ function completePlatforms(lock) {
 
 if (!ensureNode()) process.exit(1);
 
-// In an empty directory: from an existing node_modules npm takes entries without their integrity.
+// Use an empty directory, because npm would copy entries from an existing node_modules without their integrity hashes.
 const workshop = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));
 for (const file of ["package.json", "package-lock.json"]) {
   if (existsSync(path.join(project, file))) copyFileSync(path.join(project, file), path.join(workshop, file));

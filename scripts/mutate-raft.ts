@@ -1,5 +1,6 @@
-// Changes every operator, condition and statement of src/raft, one at a time, and asks the tests and the simulator
-// whether they notice: `npm run mutate:raft -- --help`. test/mutations/README.md explains the survivors.
+// Mutation testing for src/raft: mutates every operator, condition and statement, one at a time, and checks whether the
+// tests or the simulator detect it. See `npm run mutate:raft -- --help`. test/mutations/README.md explains the
+// surviving mutants.
 import { appendFileSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -51,7 +52,7 @@ interface Located extends Omit<OperatorMutant, "text"> {
 
 interface Outcome extends Omit<Located, "patch"> {
   readonly byTests: boolean;
-  /** Seeds until the simulator noticed; undefined: it did not. */
+  /** The number of seeds that the simulator needed to kill the mutant, or undefined if it did not. */
   readonly bySeeds: number | undefined;
   readonly oracle: string | undefined;
 }
@@ -76,7 +77,7 @@ async function hunt(): Promise<void> {
   summarize(outcomes);
 }
 
-/** One that changes a trace is no equivalent: then status 1. */
+/** Sets exit status 1 if a mutant that is listed as equivalent changes a trace. */
 async function checkEquivalents(): Promise<void> {
   const seeds = Array.from({ length: wholeNumber("seeds") }, (_, at) => `${at + 1}`);
   const expected = await traceHashes([], seeds);
@@ -110,7 +111,7 @@ function chosenMutants(): readonly Located[] {
   return rest.filter((mutant) => survivors.has(describeMutant(mutant)));
 }
 
-/** Of the files that are asked for. */
+/** Returns the mutants of the files selected on the command line. */
 function mutants(): { rest: readonly Located[]; equivalent: readonly (Located & { why: string })[] } {
   const files = globSync("src/raft/**/*.ts", { cwd: root, exclude: ["**/*.test.ts"] }).sort();
   const chosen = files.filter((file) => positionals.length === 0 || positionals.some((word) => file.includes(word)));

@@ -1,4 +1,5 @@
-// Hunts the planted bugs with the general swarm: `npm run mutate -- --help`. test/mutations/README.md explains.
+// Measures how many random simulator seeds it takes to detect each injected bug. See `npm run mutate -- --help` and
+// test/mutations/README.md.
 import { appendFileSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

@@ -1,5 +1,4 @@
-// `npm run performance`: measures what docs/evidence/performance.md states, and writes its tables. --help lists the
-// parts.
+// `npm run performance`: runs the benchmarks of docs/evidence/performance.md, and rewrites its tables. See --help.
 import { runEvidenceCommand } from "./evidence/command.ts";
 import { PERFORMANCE_PAGE } from "./evidence/performance-blocks.ts";
 import { PERFORMANCE_PARTS } from "./evidence/performance-parts.ts";

@@ -3,7 +3,7 @@
 //   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--gate] [--slowest COUNT] [WORD...]
 //
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words
-// mean the quick tier. That one runs first. The others run together, so that some compute while others wait.
+// mean the quick tier. The quick tier runs first. The other tiers run together, to overlap CPU work with waiting.
 // --gate leaves out the suites that are too slow for the CI gate, and lists them.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -51,8 +51,8 @@ if (leftOut.length > 0) {
 }
 
 /**
- * Returns a directory of stand-ins that fail, so that a quick test can't come to depend on what this machine happens to
- * have.
+ * Returns a directory of failing stubs for the system programs, so that a quick test cannot depend on what happens to
+ * be installed.
  */
 function maskSystemPrograms(): string {
   const directory = path.join(cache, "masked-programs");

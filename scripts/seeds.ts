@@ -1,4 +1,4 @@
-// `npm run seeds`: runs fresh seeds of the simulated systems for a given time. It changes no page.
+// `npm run seeds`: runs fresh simulator seeds for a given time, without updating the pages in docs/evidence.
 import { runFreshSeeds } from "./evidence/fresh-seeds.ts";
 
 process.exitCode = await runFreshSeeds();

@@ -1,8 +1,8 @@
-// Shrinks the failure of each planted bug, from the first seed that finds it, and prints the result: decisions,
+// Shrinks the failure of each injected bug, from the first seed that finds it, and prints the result: decisions,
 // replicas, CPU time.
 //
 //   node scripts/shrink-bugs.ts [NAME...]               all bugs, or these
-//     --limit SECONDS   at most so long for each (60)      --jobs N          at once (2)
+//     --limit SECONDS   time limit per bug (60)             --jobs N          parallel workers (2)
 //     --report FILE     the results as JSON                 --keep DIRECTORY  the scenarios, as regression tests that expect "passes"
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";

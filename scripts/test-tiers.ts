@@ -41,8 +41,8 @@ const OWN_PROCESSES = [
 ];
 
 /**
- * The files that take a minute or more. They start first, so that no core idles at the end. Those with many processes
- * alternate with those that compute in one.
+ * The files that take a minute or more. They start first, so that no core is idle at the end. Multi-process tests
+ * alternate with CPU-bound, single-process tests.
  */
 const SLOWEST = [
   "test/deploy/kubernetes/kubernetes.deploy.test.ts",

@@ -1,5 +1,5 @@
-// `npm run fix`, the part on the pure folders: the linter and the compiler can't import the list of import-rules.ts, so
-// it is copied into their configurations.
+// A step of `npm run fix`. Copies the list of pure (I/O-free) folders from import-rules.ts into the linter and compiler
+// configurations, which cannot import it.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { PURE_FOLDERS } from "./import-rules.ts";

@@ -7,8 +7,8 @@
 // Idea: the program is one script, whose compiled code V8 can export at any time. The program calls
 // `import.meta.saveCode` when it has done the work that later starts will repeat.
 //
-// V8 runs cached code without checking it. So a file counts only if no other user could have written it, and if its
-// checksum is right. Any other file is replaced. Without a usable directory, a start is only slower.
+// V8 runs cached code without checking it. So a file is used only if no other user could have written it, and if its
+// checksum is right. Any other file is replaced. Without a usable directory, startup is merely slower.
 
 // Imports would load further modules: see builtin-imports.mjs.
 const fs = process.getBuiltinModule("node:fs");
@@ -26,7 +26,7 @@ const filename = path.join(import.meta.dirname, `${program}.js`);
 let source = fs.readFileSync(filename);
 const user = process.geteuid?.();
 const directory = cacheDirectory();
-/** V8 refuses code that was compiled under other flags, but of the source it compares only the length. */
+/** The cache key. V8 rejects code that was compiled with other flags, but checks only the length of the source. */
 const key = crc32(
   source,
   crc32([filename, process.version, process.arch, process.execArgv, process.env.NODE_OPTIONS].join("\n")),
@@ -36,7 +36,7 @@ const file = directory && path.join(directory, `${program}-${key.toString(16)}`)
 let cachedData = file && ignoringSystemErrors(readCode);
 const script = new Script(source.toString(), { filename, cachedData });
 let isSaved = cachedData !== undefined && !script.cachedDataRejected;
-// V8 has copied them, and a member would keep their 6 MB for its whole life.
+// V8 has copied both buffers. Release them, or a member would retain 6 MB until it exits.
 source = undefined;
 cachedData = undefined;
 import.meta.saveCode = () => {
@@ -45,7 +45,7 @@ import.meta.saveCode = () => {
 };
 await script.runInThisContext()(createRequire(filename), import.meta);
 
-/** Undefined if there is no cache. Bun and Deno have caches of their own. */
+/** Returns undefined if caching is disabled or unavailable. Bun and Deno have their own caches. */
 function cacheDirectory() {
   const { NODE_DISABLE_COMPILE_CACHE, NODE_COMPILE_CACHE, XDG_CACHE_HOME, HOME } = process.env;
   if (NODE_DISABLE_COMPILE_CACHE || user === undefined || process.versions.bun || process.versions.deno) return;
@@ -69,12 +69,12 @@ function readCode() {
   }
 }
 
-/** Other starts see the whole file or none. It isn't synced: the checksum shows what a power failure has done. */
+/** Writes the cache file atomically. It is not synced, because the checksum detects corruption after a power loss. */
 function writeCode() {
   if (isInForeignDirectory()) return;
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (!hasPrivateDirectory()) return;
-  // Processes of several containers may have the same id.
+  // Use a random suffix, because processes in different containers may have the same PID.
   const draft = `${file}.${Math.random().toString(36).slice(2)}`;
   const descriptor = fs.openSync(draft, "wx", 0o600);
   try {
@@ -100,7 +100,7 @@ function isInForeignDirectory() {
   return uid !== user && uid !== 0;
 }
 
-/** Also the drafts of processes that were killed. */
+/** Deletes the oldest files beyond FILES_MAX, including temporary files left by killed processes. */
 function deleteOldFiles() {
   const others = fs
     .readdirSync(directory)
@@ -120,14 +120,14 @@ function isPrivate({ uid, mode }) {
   return uid === user && (mode & 0o022) === 0;
 }
 
-/** It covers the key, so the file of one program is invalid under the name of another. */
+/** The checksum includes the cache key, so one program's cache file is invalid under another program's name. */
 function checksumOf(code) {
   const bytes = Buffer.alloc(CHECKSUM_BYTES);
   bytes.writeUInt32LE(crc32(code, key));
   return bytes;
 }
 
-/** Such as a missing file, a read-only or full disk, or a refusal by Node's `--permission`. */
+/** Runs `work`, ignoring errors such as a missing file, a read-only or full disk, or a `--permission` denial. */
 function ignoringSystemErrors(work) {
   try {
     return work();

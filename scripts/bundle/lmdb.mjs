@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build } from "esbuild";
 
-/** From the programs' chunks, for src/db/adapters/lmdb/load-lmdb.ts. */
+/** The path that src/db/adapters/lmdb/load-lmdb.ts loads, relative to the bundled chunks. */
 export const BUNDLED_LMDB = "./lmdb/index.cjs";
 
 /** lmdb's CommonJS build turns its own path into a URL without escaping it, which fails if it contains `%` or `#`. */

@@ -1,6 +1,6 @@
 // Bundles the programs and the library. Loading hundreds of small files would take most of a short command's time.
 //
-//   node scripts/bundle/main.mjs           for the package (`npm run build`): dist/library, dist/programs, and the lists of what they hold
+//   node scripts/bundle/main.mjs           for the package (`npm run build`): library, programs, licenses and SBOM
 //                      ... --into DIR      the same, in DIR/dist
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
@@ -60,9 +60,7 @@ const withoutUnusedMetricsCode = {
   },
 };
 
-/**
- * The entry points that other programs import. One build, so that they share one copy of the client and its classes.
- */
+/** Bundles the library's entry points in a single build, so that they share one copy of the client and its classes. */
 async function bundleLibrary(directory) {
   const entryPoints = [
     "src/index.ts",
@@ -82,7 +80,7 @@ async function bundleLibrary(directory) {
 
 const PROGRAM_OPTIONS = {
   ...OPTIONS,
-  // They have native code.
+  // These packages contain native code.
   external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
   define: {
     BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB),
@@ -104,7 +102,7 @@ const MODULES = {
 };
 
 /**
- * The programs whose start matters most. Each is one script, which cached-start.mjs runs. `serve` isn't among them: as
+ * The programs whose startup time matters most. cached-start.mjs runs each as one script. `serve` isn't among them: as
  * a script, a member under full load is about a tenth slower. The path of keelson-member.mjs is fixed: after an
  * upgrade, running programs of older releases start it.
  */
@@ -155,14 +153,14 @@ async function bundlePrograms(directory) {
 }
 
 /**
- * esbuild leaves other characters in comments and regular expressions. For a single one, V8 keeps the whole source with
- * two bytes per character.
+ * Escapes the non-ASCII characters that esbuild leaves in comments and regular expressions. A single such character
+ * makes V8 store the whole source with two bytes per character.
  */
 function inAscii(code) {
   return code.replaceAll(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/** Leaves the other commands out of the command line. */
+/** An esbuild plugin that excludes all CLI commands except `commands` from the bundle. */
 function onlyCommands(commands) {
   return {
     name: "only-commands",

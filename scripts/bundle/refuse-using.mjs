@@ -1,4 +1,4 @@
-// A plugin of esbuild that keeps `using` out of the library.
+// An esbuild plugin that keeps `using` out of the library.
 //
 // Older bundlers and versions of Node can't parse `using`, and esbuild's translation of it is faulty: it keeps a
 // block's exception in a variable that it never clears. If a loop catches the exception and enters the block again,
@@ -25,7 +25,7 @@ export const refuseUsing = {
   },
 };
 
-/** Asks esbuild's parser, so the word in a comment or a string doesn't count. */
+/** Uses esbuild's parser, so that the word `using` in a comment or a string is ignored. */
 function hasUsing(code) {
   const compile = (using) => transformSync(code, { loader: "ts", supported: { using } }).code;
   return code.includes("using") && compile(true) !== compile(false);

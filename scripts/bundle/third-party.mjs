@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 /** Third-party code and fonts in the pages, which scripts/build-site.ts bundles. */
 const SITE = { files: ["node_modules/preact/package.json"], fonts: "web/shared/fonts" };
 
-/** The packages that esbuild's results hold code of. Each has its folder, its package.json and its bundled files. */
+/** Returns the packages whose code was bundled, each with its folder, its package.json and its bundled files. */
 export function bundledPackages(results) {
   const files = [...results.flatMap(({ metafile }) => Object.keys(metafile.inputs)), ...SITE.files];
   const byFolder = new Map();
@@ -19,11 +19,11 @@ export function bundledPackages(results) {
   return [...byFolder].sort().map(([folder, bundled]) => ({ folder, manifest: readManifest(folder), bundled }));
 }
 
-/** The licenses of the packages and fonts, as most of them demand. */
+/** Returns the license texts of the packages and fonts. Most licenses require them to be distributed. */
 export function licenseTexts(packages) {
   const texts = packages.map(({ folder, manifest: { name, version, license }, bundled }) => {
     const files = readdirSync(path.join(root, folder)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
-    // Some have it at the head of each file only.
+    // Some packages state their license only in the header of each source file.
     const notices =
       files.length > 0 ? files.map((file) => read(folder, file)) : bundled.map((file) => headOf(read(file)));
     return [`${name} ${version} (${license})`, ...new Set(notices.map((notice) => notice.trim()))].join("\n\n");

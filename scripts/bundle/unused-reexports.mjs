@@ -1,4 +1,4 @@
-// A plugin of esbuild for the library and the pages.
+// An esbuild plugin that drops unused re-exports from the library and the web pages.
 import path from "node:path";
 
 /**

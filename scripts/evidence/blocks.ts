@@ -1,8 +1,8 @@
-// The generated blocks of a page, and the results that they are written from.
+// Generates the Markdown blocks of the pages in docs/evidence from stored measurement results.
 //
-// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until all parts that it
-// needs have a result. Every page also has the block `commands`, which lists each part's command, duration, commit and
-// hardware.
+// A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until every part (a single
+// benchmark or test run) that it needs has a result. Every page also has the block `commands`, which lists each part's
+// command, duration, commit and hardware.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -21,7 +21,7 @@ export interface Origin {
 
 /** The fields of a result that the table of commands shows. */
 export interface Run {
-  /** As a reader would type it in a clone. */
+  /** The command line that reproduces the result in a clone. */
   readonly command: string;
   /** The other product that ran, with the version that it reported. */
   readonly peer?: string;
@@ -37,10 +37,10 @@ export interface Measurement<Results> {
 
 export interface Block<Results> {
   readonly name: string;
-  /** Default: the page. */
+  /** The file that contains the block. Defaults to the page itself. */
   readonly file?: string;
   readonly needs: readonly (keyof Results & string)[];
-  /** Its paragraphs and tables. It may read only the results that it needs. */
+  /** Returns the block's paragraphs and tables. It may read only the results listed in `needs`. */
   readonly write: (results: Results) => readonly string[];
 }
 
@@ -54,13 +54,13 @@ export function resultsPath(root: string, { name }: { readonly name: string }): 
   return path.join(root, "docs", "evidence", name, "results.json");
 }
 
-/** Empty before the first measurement. */
+/** Reads a page's stored results, which are empty before the first measurement. */
 export function readMeasurement<Results>(root: string, page: Page<Results>): Measurement<Results> {
   const file = resultsPath(root, page);
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { origins: {}, results: {} };
 }
 
-/** The files that differ from the results, each with its right text. Throws if a block's markers are missing. */
+/** Returns the outdated files, each with its regenerated text. Throws if a block's markers are missing. */
 export function outdatedFiles<Results>(root: string, page: Page<Results>): ReadonlyMap<string, string> {
   const measurement = readMeasurement(root, page);
   const { origins, results } = measurement;
@@ -83,7 +83,7 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
   return outdated;
 }
 
-/** Such as "release 0.3.0". While a release is being measured, some results are still of the previous one. */
+/** Returns a phrase such as "release 0.3.0". It names several releases while a new one is only partly measured. */
 export function describeReleases(origins: Origins): string {
   const releases = new Set(Object.keys(origins).map((part) => originOf(origins, part).release));
   return [...releases].map((release) => `release ${release}`).join(" and ");
@@ -103,7 +103,7 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
   return [lineOf(head), rule, ...rows.map(lineOf)].join("\n");
 }
 
-/** Such as 12,345. */
+/** Formats a number with thousands separators, such as 12,345. */
 export function grouped(value: number | string): string {
   return Math.round(Number(value)).toLocaleString("en-US");
 }
@@ -127,7 +127,7 @@ function commandsBlock<Results>({ name }: Page<Results>, { origins, results }: M
   return { name: "commands", needs: [], write };
 }
 
-/** Where the results of these parts come from, in a sentence for each release. It names parts whose origins differ. */
+/** Describes the commit and machine of the results, in one sentence per release. Names the parts if they differ. */
 function describeOrigins(origins: Origins, parts: readonly string[]): string {
   const placeOf = (part: string): string => {
     const { commit, machine } = originOf(origins, part);

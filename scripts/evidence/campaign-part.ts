@@ -1,4 +1,4 @@
-// A campaign of `keelson simulate` as a part: shards that pause and resume, and their merge.
+// Runs a batch of `keelson simulate` seeds as a measurement part: runs resumable shards, and merges their reports.
 import path from "node:path";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { unwanted } from "../../src/lab/simulator/index.ts";
@@ -10,11 +10,11 @@ const SEEDS_PER_SHARD = 10_000;
 const SEEDS_OF_TRIAL = 6;
 
 export interface Campaign extends Run, Pick<CampaignReport, "totals" | "figures" | "wallMs"> {
-  /** Situations that no seed reached, and runs that had no verdict. */
+  /** Coverage counters that no seed reached, and inconclusive runs. */
   readonly gaps: readonly string[];
 }
 
-/** `job`: the flags of `keelson simulate` that say what to run. */
+/** Creates a part that runs `keelson simulate` with the flags in `job`. */
 export function campaignPart(
   job: string,
   { seeds, minutes }: { readonly seeds: number; readonly minutes: number },

@@ -5,7 +5,7 @@ import os from "node:os";
 import path from "node:path";
 import { Refusal } from "./part.ts";
 
-/** Builds and caches in node_modules, which belong to the sources of the clone. */
+/** Build outputs and caches in node_modules. They are specific to the clone's sources, so they are not copied. */
 const BUILT = /^\.(cache|keelson-bundle|keelson-site)/;
 
 /** Disposing of it removes the worktree. */

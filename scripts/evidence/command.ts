@@ -27,7 +27,10 @@ const OPTIONS = `  PART          measure only these parts, in this order; the ot
 
 type Flags = ReturnType<typeof parseFlags>;
 
-/** Exit status 1: the page is outdated, a part broke off, or a result shows a mistake. 2: refused. 130: interrupted. */
+/**
+ * Runs the command. The exit status is 1 if the page is outdated, a part aborted or a result shows a bug, 2 for a usage
+ * error, and 130 if the command was interrupted.
+ */
 export async function runEvidenceCommand<Results>(page: Page<Results>, parts: Parts<Results>): Promise<void> {
   try {
     const flags = parseFlags();
@@ -138,7 +141,7 @@ async function measure<Results>(selection: Selection<Results>, flags: Flags): Pr
   else if (!hasPassed) process.exitCode = 1;
 }
 
-/** Sets up a checkout and imports its own parts, so that they run its programs. */
+/** Sets up a checkout and imports the part definitions from it, so that they run that checkout's code. */
 async function loadParts<Results>(root: string, page: Page<Results>): Promise<Parts<Results>> {
   const directory = path.join(root, "scripts", "evidence");
   if (!existsSync(path.join(directory, "measure.ts")))
@@ -161,7 +164,7 @@ function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): P
   return chosen;
 }
 
-/** A trial that continues keeps its copy. */
+/** Copies the pages into a trial directory. Existing copies are kept, so that a trial can be resumed. */
 function copyPages<Results>(root: string, page: Page<Results>): void {
   for (const { file = `docs/evidence/${page.name}.md` } of page.blocks)
     if (!existsSync(path.join(root, file))) cpSync(path.join(ROOT, file), path.join(root, file));

@@ -1,4 +1,4 @@
-// The command `npm run seeds`: one `keelson simulate --minutes` for each system, and a verdict on all of them.
+// `npm run seeds`: runs `keelson simulate --minutes` for each simulated system, and reports the overall result.
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../src/base/index.ts";

@@ -1,7 +1,8 @@
-// A sitting: measures parts for a release, and stores each result with its origin.
+// Runs the measurement parts for a release, and stores each result with its commit and machine.
 //
-// A sitting first gives every part that it is to measure a directory in unfinished/, which names the commit. The result
-// replaces that directory. So a later sitting finds what is left, and measures it at the same commit.
+// A measurement can span several invocations. Each invocation first creates a directory in unfinished/ for every
+// pending part, which records the commit. The directory is removed when the part's result is saved. A later invocation
+// can therefore find the remaining parts, and measure them at the same commit.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
@@ -12,7 +13,7 @@ import { isRefusal, type PartName, type Parts, Refusal, type Sitting } from "./p
 
 const MINUTE_MS = 60_000;
 
-/** Some parts of a page. */
+/** The parts of a page that were selected on the command line. */
 export interface Selection<Results> {
   readonly page: Page<Results>;
   readonly parts: Parts<Results>;
@@ -36,14 +37,14 @@ export interface SittingPlan<Results> extends Selection<Results> {
   readonly interrupted: AbortSignal;
 }
 
-/** The commit at which these parts are unfinished, if any is. Throws Refusal if they disagree. */
+/** Returns the commit of the unfinished parts, if there are any. Throws Refusal if their commits differ. */
 export function unfinishedCommit<Results>(selection: Selection<Results>): string | undefined {
   const [commit, other] = new Set(selection.names.flatMap((name) => unfinishedOrigin(selection, name)?.commit ?? []));
   if (other === undefined) return commit;
   throw new Refusal("these parts are unfinished at different commits (see --status): name some, or give --commit");
 }
 
-/** The parts that are left of a measurement, or else the release of the results. */
+/** Lists the parts that remain to be measured or, if none remain, the release that the results belong to. */
 export function describeStatus<Results>(selection: Selection<Results>): string {
   const { pagesRoot, page, parts, names } = selection;
   const { origins } = readMeasurement(pagesRoot, page);
@@ -61,8 +62,8 @@ export function describeStatus<Results>(selection: Selection<Results>): string {
 }
 
 /**
- * Measures the parts that are unfinished or have no result for the release. Resolves with false if a part broke off, or
- * a result shows a mistake of the product.
+ * Measures the parts that are unfinished or have no result for the release. Resolves with false if a part aborted, or
+ * if a result shows a product bug.
  */
 export async function measureParts<Results>(plan: SittingPlan<Results>): Promise<boolean> {
   const due = dueParts(plan);
@@ -82,12 +83,12 @@ export async function measureParts<Results>(plan: SittingPlan<Results>): Promise
       const result = await part.measure({ scale, timeUp, unfinished, seeds: plan.seeds, jobs: plan.jobs });
       const minutes = (performance.now() - beganMs) / MINUTE_MS;
       console.error(`  ${result === undefined ? "paused" : "done"} after ${minutes.toFixed(1)} min`);
-      // Ctrl-C also reaches the part's program, which may then print a verdict on half a run.
+      // Ctrl-C also reaches the part's program, which may then print the result of an incomplete run.
       if (result === undefined || plan.interrupted.aborted) continue;
       saveResult(plan, name, result, { ...origin, minutes });
       due.delete(name);
     } catch (error) {
-      // The sitting continues, because it may run unattended for hours.
+      // Continue with the next part, because the command may run unattended for hours.
       console.error(`  NO RESULT: ${isRefusal(error) ? error.message : stackOf(error)}`);
       hasBrokenOff = true;
     }
@@ -121,7 +122,10 @@ function unfinishedOrigin<Results>(selection: Selection<Results>, name: string):
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : undefined;
 }
 
-/** Earlier progress is kept only if it is of the same measurement. The page keeps the part's figures meanwhile. */
+/**
+ * Marks a part as unfinished. Earlier progress is kept only if the commit, machine and seed count are unchanged. The
+ * page shows the part's previous results until it finishes.
+ */
 function markUnfinished<Results>(plan: SittingPlan<Results>, name: string, origin: Origin): void {
   const directory = unfinishedDirectory(plan, name);
   const earlier = unfinishedOrigin(plan, name) ?? origin;

@@ -1,4 +1,4 @@
-// A part of a page's measurement, and the programs that parts run.
+// Defines a part, which is one benchmark or test run of an evidence page, and runs the commands that parts need.
 import { ROOT } from "../../test/support/repository.ts";
 import { RunningProgram } from "../../test/support/run-program.ts";
 import type { Run } from "./blocks.ts";
@@ -6,37 +6,37 @@ import type { Run } from "./blocks.ts";
 const OUTPUT_SHOWN_CHARS = 2000;
 
 export interface Sitting {
-  /** `real`, or in a trial `tiny`. */
+  /** Returns `tiny` in a trial run, and `real` otherwise. */
   readonly scale: <Size>(real: Size, tiny: Size) => Size;
   /** Aborted when the time of --minutes is up, or by Ctrl-C. */
   readonly timeUp: AbortSignal;
-  /** A directory for the part's progress, which lasts until the part has its result. */
+  /** A directory for the part's intermediate state. It is kept until the part has a result. */
   readonly unfinished: string;
-  /** Overrides the number of a campaign's seeds. */
+  /** Overrides the number of seeds in a simulation part. */
   readonly seeds?: number | undefined;
   /** The number of workers. Default: all cores. */
   readonly jobs?: number | undefined;
 }
 
 export interface Part<Result> {
-  /** An estimate, for two cores. */
+  /** The estimated duration on two cores. */
   readonly minutes: number;
-  /** Whether --seeds applies to it. */
+  /** Whether --seeds applies to this part. */
   readonly takesSeeds?: true;
-  /** Whether it stops when the time is up, and continues in the next sitting. Any other part starts only if it fits. */
+  /** Whether the part can pause at the time limit and resume later. Other parts start only if enough time remains. */
   readonly canPause?: true;
-  /** Undefined: paused. */
+  /** Runs the part. Resolves with undefined if it was paused. */
   readonly measure: (sitting: Sitting) => Promise<Result | undefined>;
-  /** Whether the result shows a mistake of the product. */
+  /** Whether the result shows a product bug. */
   readonly hasFailed?: (result: Result) => boolean;
 }
 
-/** In the order in which they run. */
+/** The parts of a page, in execution order. */
 export type Parts<Results> = { readonly [Name in keyof Results]: Part<Results[Name]> };
 
 export type PartName<Results> = keyof Results & string;
 
-/** A command that can't continue. The message is for the user. */
+/** An expected error that stops the command. Its message is printed without a stack trace. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
 }
@@ -48,20 +48,20 @@ export function isRefusal(error: unknown): error is Refusal {
 
 export interface Printed extends Run {
   readonly stdout: string;
-  /** Exit status 1. */
+  /** Whether the command exited with status 1. */
   readonly hasFailed: boolean;
 }
 
 export interface CommandOptions {
-  /** Further words, such as the files of this run. They are left out of `command`. */
+  /** Additional arguments, such as temporary file paths. They are omitted from the recorded `command`. */
   readonly extraWords?: readonly string[];
-  /** Output that proves that the program ran to its end. With it, exit status 1 is a result and not an error. */
+  /** Matches output that shows that the program completed. If it matches, exit status 1 is a result, not an error. */
   readonly verdict?: RegExp;
   /** Interrupts the program, whose exit status is then ignored. */
   readonly signal?: AbortSignal;
 }
 
-/** Runs a command, whose words have no spaces, in this checkout, and shows its stderr. Throws Refusal if it fails. */
+/** Runs a command in this checkout, splitting it at spaces, and forwards its stderr. Throws Refusal if it fails. */
 export async function runCommand(
   command: string,
   { extraWords = [], verdict, signal }: CommandOptions = {},

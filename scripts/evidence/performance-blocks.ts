@@ -13,7 +13,7 @@ type TabulatedPart = {
   [Name in keyof PerformanceResults]: PerformanceResults[Name] extends Tabulated ? Name : never;
 }[keyof PerformanceResults];
 
-/** A label, with the row and the figure if they aren't the label and the throughput. */
+/** Selects a metric to display. `row` defaults to the label, and `figure` to "throughput". */
 type Choice = readonly [label: string, row?: string, figure?: string];
 
 const FAILOVER = ["kill -9 of the leader", "failover time"] as const;
@@ -149,7 +149,7 @@ function withTls({ "etcd-tls": tls }: PerformanceResults): string[] {
   return [markdownTable(RATE_COLUMNS.slice(0, 4), rows), ...describeFailures(tls)];
 }
 
-/** A rate counts only the calls that succeeded, so the others must be stated. */
+/** Lists failed calls, because throughput counts only successful ones. */
 function describeFailures({ figures }: Compare): string[] {
   const sum = (values: readonly number[]): string => grouped(values.reduce((total, value) => total + value, 0));
   const failed = figures.filter(
@@ -246,7 +246,7 @@ function printedWithNotes(part: TabulatedPart, introduction: string): Block<Perf
   };
 }
 
-/** One line for each figure of the rows that match. A prefix that ends with a colon is left out. */
+/** Returns a table with one line per metric of the matching rows. A row name's prefix up to the colon is omitted. */
 function sideBySide({ peer, figures }: Compare, rows: RegExp, peerName = peer): string {
   const lines = figures
     .filter(({ row }) => rows.test(row))

@@ -150,7 +150,7 @@ async function runCourse(command: string): Promise<PerformanceResults["course"]>
   const file = path.join(directory, "course.json");
   await runCommand(command, {
     extraWords: ["--out", directory, "--report", `json=${file}`],
-    verdict: /\S/, // a run without a verdict writes no report
+    verdict: /\S/, // an incomplete run is detected by its missing report
   });
   const { summary }: JsonReport = JSON.parse(readFileSync(file, "utf8"));
   return { command, summary };

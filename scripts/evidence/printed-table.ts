@@ -1,4 +1,4 @@
-// The table that a benchmark or a test printed, as the result of a part.
+// Parses the table that a benchmark or test prints, and formats it for an evidence page.
 import assert from "node:assert/strict";
 import { grouped, markdownTable, type Run } from "./blocks.ts";
 import { type CommandOptions, Refusal, runCommand } from "./part.ts";
@@ -8,11 +8,11 @@ export interface Tabulated extends Run {
   readonly rows: readonly (readonly string[])[];
   /** The lines after the table. */
   readonly notes: readonly string[];
-  /** Exit status 1. */
+  /** Whether the command exited with status 1. */
   readonly hasFailed: boolean;
 }
 
-/** Runs a command that prints one table, in Markdown or in a frame. Throws Refusal if it prints none. */
+/** Runs a command that prints one table, in Markdown or with box borders. Throws Refusal if it prints none. */
 export async function tableFrom(command: string, options?: CommandOptions): Promise<Tabulated> {
   const { stdout, hasFailed } = await runCommand(command, options);
   const lines = stdout.split("\n");

@@ -1,4 +1,4 @@
-// The spread of a comparison's rounds, and the chart of ratios.
+// Computes how Keelson's ratio to a peer product varies between rounds, and draws the SVG chart of those ratios.
 import type { Compared } from "../../bench/peer/report.ts";
 
 /** The coordinates within the `viewBox` of docs/evidence/performance/ratios.svg. */
@@ -6,13 +6,13 @@ const PLOT = { left: 370, right: 730, top: 44, bottom: 590 };
 /** The axis is logarithmic. A ratio beyond its ends is drawn at the end. */
 const TICKS = [0.125, 0.25, 0.5, 1, 2, 4, 8, 16];
 
-/** The lowest and highest ratio of two rounds that ran next to each other. */
+/** Returns the lowest and highest per-round ratio between the two products. */
 function spreadOf({ keelson, peer, higherIsBetter }: Compared): readonly [number, number] {
   const ratios = keelson.map((own, round) => (own / (peer[round] ?? Number.NaN)) ** (higherIsBetter ? 1 : -1));
   return [Math.min(...ratios), Math.max(...ratios)];
 }
 
-/** Whether the rounds fall on both sides of 1. */
+/** Whether the result is a tie: neither product won every round. */
 export function isEven(figure: Compared): boolean {
   const [lowest, highest] = spreadOf(figure);
   return lowest <= 1 && highest >= 1;

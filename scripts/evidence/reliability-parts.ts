@@ -26,7 +26,7 @@ const VIOLATIONS = /^violations: \d+$/m;
 
 const hasFailed = (printed: Printed): boolean => printed.hasFailed;
 
-/** The parts that can pause come last, so they use what is left of a sitting. */
+/** The resumable parts come last, so that they use whatever remains of the time limit. */
 export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   exhaustive: programPart({
     minutes: 2,
@@ -83,7 +83,7 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   members: campaignPart("--system members", { seeds: 1000, minutes: 2 }),
 };
 
-/** Without hosts of their own, torture would fall back to loopback. */
+/** Creates a torture test part. It fails without network namespaces, instead of falling back to loopback. */
 function torturePart(minutes: number, size: Program<Printed>["size"]): Part<Printed> {
   return programPart({
     minutes,

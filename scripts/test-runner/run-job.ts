@@ -1,4 +1,4 @@
-// Runs test files in one process, and collects what became of their tests.
+// Runs test files in one process, and collects their results.
 import path from "node:path";
 import { run } from "node:test";
 import type { TestEvent } from "node:test/reporters";
@@ -30,7 +30,7 @@ export interface JobResult {
   readonly ms: number;
 }
 
-/** A test that takes longer than this hangs. */
+/** A test that takes longer than this is considered hung. */
 const TEST_TIMEOUT_MS = 300_000;
 /** A process may also hang after its last test, and Node's runner would wait forever. */
 const JOB_TIMEOUT_MS = 1_800_000;
@@ -38,7 +38,7 @@ const JOB_TIMEOUT_MS = 1_800_000;
 const SHARED_PROCESS = path.join(import.meta.dirname, "shared-process.ts");
 const WHOLE_FILE = "the file as a whole";
 
-/** A file fails if it has no test, or if its process exits before the last one. Node's runner would pass both. */
+/** Runs a job. Unlike in Node's runner, a file fails if it has no tests or its process exits before the last test. */
 export async function runJob(job: Job, cwd: string): Promise<JobResult> {
   const began = performance.now();
   const events = run({
@@ -102,7 +102,8 @@ class Tally {
   }
 
   /**
-   * A file's path is the name of its suite in a shared process, and Node's name for a file that fails outside a test.
+   * Splits a test's name path into the file and the test name. The first name is the file's path in a shared process,
+   * and also when a file fails outside any test.
    */
   #placeOf(names: readonly string[]): Omit<Finding, "reason"> {
     const file = this.#job.files.find((one) => one === names[0]);

@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { type Finding, type Job, type JobResult, runJob } from "./run-job.ts";
 import { forbiddenSkips } from "./skips.ts";
 
-/** A line of progress is printed this often, plus a tenth of the time so far. */
+/** The interval between progress lines. It grows by a tenth of the elapsed time. */
 const PROGRESS_MS = 10_000;
 
 interface TierOptions {
