@@ -33,7 +33,7 @@ const env = { ...process.env, KNIP_DISABLE_RAW_TRANSFER: "1" };
 
 const results = await Promise.all(CHECKS.map((check) => run(check).then(report)));
 if (results.includes(false)) {
-  console.log("check failed; `npm run fix` formats and repairs what a machine can");
+  console.log("check failed; `npm run fix` formats the code and applies automatic fixes");
   process.exitCode = 1;
 }
 

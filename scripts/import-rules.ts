@@ -224,7 +224,7 @@ async function cruiseFiles(
     },
   };
   const { output } = await cruiser(files, options);
-  if (typeof output === "string") throw new Error(`dependency-cruiser gave text: ${output}`);
+  if (typeof output === "string") throw new Error(`dependency-cruiser returned text instead of a result: ${output}`);
   return output;
 }
 
@@ -260,7 +260,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
   const directions = FOLDER_ORDER.map((folder, position) => ({
     name: `upward-from-${folder}`,
     severity: "error" as const,
-    comment: "top-level folders point one way",
+    comment: "a top-level folder may import only the folders below it",
     from: { path: `^src/${folder}/`, pathNot: TEST },
     to: { path: "^src/", pathNot: `^src/(${FOLDER_ORDER.slice(0, position + 1).join("|")})/` },
   }));
@@ -286,7 +286,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
     {
       name: "no-node-in-pure",
       severity: "error",
-      comment: "only shells know Node; the other folders are functions of their inputs",
+      comment: "pure folders must not import Node's built-in modules",
       from: { path: "^src/", pathNot: [`^src/(${MAY_USE_NODE.join("|")})/`, TEST] },
       to: { dependencyTypes: ["core"] },
     },
@@ -302,7 +302,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
     {
       name: "pages-import-what-runs-in-a-browser",
       severity: "error",
-      comment: "web/ may import the pure folders, and types of what a member tells its page",
+      comment: "web/ may import the pure folders, and the types of the web UI's status responses",
       from: { path: "^web/" },
       to: { path: "^src/", pathNot: `^src/((${PURE_FOLDERS.join("|")})/|server/ui/status\\.ts$)` },
     },

@@ -36,7 +36,7 @@ function completePlatforms(lock) {
       if (lock.packages[`node_modules/${name}`] ?? lock.packages[`${where}/node_modules/${name}`]) continue;
       const platform = parsePlatform(name);
       if (platform === undefined || !/^\d+\.\d+\.\d+$/.test(version)) {
-        throw new Error(`${where} wants ${name}@${version}, which is not in the lock: add it by hand`);
+        throw new Error(`${where} requires ${name}@${version}, which is not in the lock: add it by hand`);
       }
       const { cpu, libc, os } = platform;
       const flags = { ...(entry.dev && { dev: true }), ...(libc && { libc }), optional: true };
@@ -67,5 +67,5 @@ const added = completePlatforms(lock);
 for (const [where, entry] of Object.entries(lock.packages)) if (where !== "") delete entry.engines;
 const sorted = Object.entries(lock.packages).sort(([a], [b]) => a.localeCompare(b, "en"));
 writeFileSync(lockFile, `${JSON.stringify({ ...lock, packages: Object.fromEntries(sorted) }, null, 2)}\n`);
-console.log(`package-lock.json: ${sorted.length} packages, ${added.length} of them for other systems than this one`);
+console.log(`package-lock.json: ${sorted.length} packages, ${added.length} of them for other platforms`);
 rmSync(workshop, { recursive: true });

@@ -11,18 +11,18 @@ import type { Patch } from "../test/mutations/planted-bug.ts";
 import { firstDifference, runBlock, traceHashes } from "../test/mutations/seed-block.ts";
 import { testsNotice } from "../test/mutations/tests-against-patches.ts";
 
-const HELP = `Operator mutants of src/raft against its tests and the simulator.
+const HELP = `Runs the tests and the simulator against operator mutants of src/raft.
 
 npm run mutate:raft -- [WORD...] [options]
 
-  WORD          only files whose path holds one of the words
+  WORD          only files whose path contains one of the words
   --every N     only every N-th mutant, a sample (default 1)
-  --seeds N     simulator seeds for each mutant that the tests do not notice (default 40)
+  --seeds N     simulator seeds for each mutant that the tests do not kill (default 40)
   --both        simulator seeds for every mutant
-  --jobs N      at a time (default 2)
+  --jobs N      mutants to run in parallel (default 2)
   --json FILE   append each outcome to FILE, one line each
   --again FILE  only the mutants that survived in such a file
-  --equivalents hold the mutants that are said to change nothing against the source: the same trace hashes over the seeds
+  --equivalents verify that the mutants listed as equivalent produce the same trace hashes as the original code
   --list        run nothing, print the mutants`;
 
 const { values, positionals } = parseArgs({
@@ -94,8 +94,8 @@ function summarize(outcomes: readonly Outcome[]): void {
   const percent = (part: readonly Outcome[]) => `${((100 * part.length) / outcomes.length).toFixed(1)} %`;
   const byTests = outcomes.filter((outcome) => outcome.byTests);
   const killed = outcomes.filter((outcome) => outcome.byTests || outcome.bySeeds !== undefined);
-  console.log(`${mutants().equivalent.length} mutants that change nothing were not run`);
-  console.log(`${outcomes.length} mutants; killed by anybody ${percent(killed)}`);
+  console.log(`${mutants().equivalent.length} equivalent mutants were not run`);
+  console.log(`${outcomes.length} mutants; killed in total ${percent(killed)}`);
   console.log(`by tests ${percent(byTests)}`);
   if (values.both) {
     console.log(
@@ -148,5 +148,5 @@ function describeMutant({ file, line, was, becomes }: Pick<Located, "file" | "li
 function wholeNumber(name: "every" | "seeds" | "jobs"): number {
   const value = Number(values[name]);
   if (Number.isInteger(value) && value >= 1) return value;
-  throw new RangeError(`--${name} is ${values[name]}; it must be a whole number from 1 on`);
+  throw new RangeError(`--${name} is ${values[name]}; it must be a positive integer`);
 }

@@ -9,13 +9,13 @@ import { type Hunt, huntAll, inParallel, type Verdict, verdictsOf } from "../tes
 import { isHeldBack, type PlantedBug, type System } from "../test/mutations/planted-bug.ts";
 import { runBlock } from "../test/mutations/seed-block.ts";
 
-const HELP = `Plants bugs into the source while it loads, and counts the seeds until the simulator notices.
+const HELP = `Injects bugs into the source at load time, and counts the seeds until the simulator detects them.
 
 npm run mutate -- [NAME|NUMBER...] [options]
 
-  NAME|NUMBER     bugs to hunt (default: the two thirds that are open to tuning)
-  --held-back     the third that is held back instead
-  --all           both
+  NAME|NUMBER     bugs to inject (default: the two thirds that may be used to tune the simulator)
+  --held-back     inject the held-out third instead
+  --all           inject both sets
   --system SYSTEM only the bugs of this system: ${SYSTEM_NAMES.join(", ")}
   --controls      run the controls instead: harmless changes, with which no seed may fail
   --seeds N       seeds of each control (default 300)
@@ -77,7 +77,7 @@ async function runControls(): Promise<void> {
     const { found, seeds } = await runBlock(control, { from: firstSeed, count });
     if (found !== undefined) process.exitCode = 1;
     const outcome =
-      found === undefined ? "nothing" : `FALSE ALARM at seed ${found.seed}: ${found.oracle}: ${found.detail}`;
+      found === undefined ? "no violations" : `FALSE ALARM at seed ${found.seed}: ${found.oracle}: ${found.detail}`;
     console.log(`${control.name} (${control.does}): ${seeds} seeds, ${outcome}`);
   });
 }
@@ -86,7 +86,7 @@ function chosenBugs(): readonly PlantedBug[] {
   if (positionals.length > 0) {
     return positionals.flatMap((word) => {
       const named = plantedBugs.filter(({ name, number }) => name === word || `${number}` === word);
-      if (named.length === 0) throw new RangeError(`no planted bug has the name or number ${word}`);
+      if (named.length === 0) throw new RangeError(`no injected bug has the name or number ${word}`);
       return named;
     });
   }
@@ -131,7 +131,7 @@ function verdictCells({ bug, blocks, blocksFound, medianSeeds, mostSeeds, oracle
 function wholeNumber(name: "seeds" | "blocks" | "from" | "jobs"): number {
   const value = Number(values[name]);
   if (!Number.isInteger(value) || value < 1) {
-    throw new RangeError(`--${name} is ${values[name]}; it must be a whole number from 1 on`);
+    throw new RangeError(`--${name} is ${values[name]}; it must be a positive integer`);
   }
   return value;
 }

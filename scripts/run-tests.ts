@@ -65,7 +65,7 @@ function maskSystemPrograms(): string {
 }
 
 function parseTier(name: string): Tier {
-  return TIERS.find((tier) => tier === name) ?? fail(`--tier ${name}: allowed are ${TIERS.join(", ")}`);
+  return TIERS.find((tier) => tier === name) ?? fail(`--tier ${name}: must be one of ${TIERS.join(", ")}`);
 }
 
 function fail(message: string): never {

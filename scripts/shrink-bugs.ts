@@ -113,8 +113,8 @@ function resultRow({ name }: PlantedBug, seed: string, shrunk: NonNullable<Shrin
 function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNullable<ShrinkNews["shrunk"]>): void {
   mkdirSync(directory, { recursive: true });
   const remarks = [
-    `This history broke "${violation.rule}" when a bug was planted: ${bug.does}.`,
-    "With the core as it is, it must pass.",
+    `This scenario violated "${violation.rule}" with an injected bug: ${bug.does}.`,
+    "It must pass with the unmodified code.",
   ];
   const text = formatScenarioFile({ scenario, expect: "passes" }, { keelson: packageVersion(), remarks });
   writeFileSync(path.join(directory, `${bug.name}.scenario`), text);
@@ -124,7 +124,7 @@ function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNu
 function inWorker(workerData: ShrinkTask): Promise<ShrinkNews> {
   const worker = new Worker(new URL("../test/lab/simulator/replay/shrink-worker.ts", import.meta.url), { workerData });
   return new Promise((resolve, reject) => {
-    const deadline = setTimeout(() => end(() => reject(new Error("hangs"))), workerData.limitMs * 20);
+    const deadline = setTimeout(() => end(() => reject(new Error("timed out"))), workerData.limitMs * 20);
     const end = (settle: () => void) => {
       clearTimeout(deadline);
       void worker.terminate();

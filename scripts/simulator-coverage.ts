@@ -74,7 +74,7 @@ async function runSeeds(system: string): Promise<void> {
   for (let seed = seeds.from; seed <= seeds.to; seed++) {
     const verdict = await SYSTEMS[system]?.(String(seed));
     if (verdict?.violation === undefined) continue;
-    console.error(`seed ${seed} of ${system} breaks the rule "${verdict.violation.rule}"`);
+    console.error(`seed ${seed} of ${system} violates the rule "${verdict.violation.rule}"`);
     process.exitCode = 1;
   }
 }

@@ -8,14 +8,14 @@ const MINUTES_MAX = 10_080;
 export function parseMinutes(text: string | undefined): number {
   const minutes = Number(text ?? MINUTES_MAX);
   if (minutes > 0 && minutes <= MINUTES_MAX) return minutes;
-  throw new Refusal(`--minutes ${text}: allowed is a number above 0, up to ${MINUTES_MAX}`);
+  throw new Refusal(`--minutes ${text}: must be a number above 0, up to ${MINUTES_MAX}`);
 }
 
 /** Parses a positive integer flag such as --jobs. Throws Refusal if the value is invalid. */
 export function parseCount(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new Refusal(`${flag} ${text}: allowed is an integer above 0`);
+  throw new Refusal(`${flag} ${text}: must be an integer above 0`);
 }
 
 /**

@@ -13,13 +13,13 @@ import { abortOnSignals, parseCount, parseMinutes } from "./command-line.ts";
 import { describeStatus, measureParts, type Selection, unfinishedCommit } from "./measure.ts";
 import { isRefusal, type PartName, type Parts, Refusal } from "./part.ts";
 
-const OPTIONS = `  PART          measure only these parts, in this order; the others keep their figures
-  --minutes N   stop after about N minutes; the same command continues
+const OPTIONS = `  PART          measure only these parts, in this order; the others keep their results
+  --minutes N   stop after about N minutes; repeat the command to resume
   --seeds N     seeds of each simulation part (default: the part's own number)
   --jobs N      worker processes of the simulator (default: all cores)
   --etcd DIR    the directory of etcd and etcdctl (default: ${ETCD_35}, then the PATH)
   --commit REV  the commit to measure (default: that of the unfinished parts, or HEAD)
-  --restart     measure from the beginning, even what the release has measured already
+  --restart     start over, including parts that already have a result for this release
   --status      measure nothing; show the measured release, or the unfinished parts
   --write       measure nothing; rewrite the page from the results
   --check       measure nothing; fail if the page differs from the results
@@ -69,9 +69,9 @@ function parseFlags() {
     const { check, write, trial, ...others } = values;
     const measures = positionals.length > 0 || Object.keys(others).length > 0;
     if ([check, write, measures].filter(Boolean).length > 1)
-      throw new Error("--check and --write exclude each other, and the options of a measurement");
-    if (values.status && values.restart) throw new Error("--status and --restart exclude each other");
-    if (trial !== undefined && values.commit !== undefined) throw new Error("--trial and --commit exclude each other");
+      throw new Error("--check and --write cannot be combined with each other or with measurement options");
+    if (values.status && values.restart) throw new Error("--status and --restart cannot be combined");
+    if (trial !== undefined && values.commit !== undefined) throw new Error("--trial and --commit cannot be combined");
     if (trial !== undefined && path.resolve(trial) === ROOT)
       throw new Error("--trial needs a directory other than the clone");
     for (const program of ["etcd", "etcdctl"]) {
@@ -155,7 +155,7 @@ function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): P
   const all = partNames(parts);
   const findPart = (word: string): PartName<Results> => {
     const name = all.find((one) => one === word);
-    if (name === undefined) throw new Refusal(`no part is named ${word}; allowed are ${all.join(", ")}`);
+    if (name === undefined) throw new Refusal(`no part is named ${word}; valid parts are ${all.join(", ")}`);
     return name;
   };
   const chosen = named.length === 0 ? all : named.map(findPart);

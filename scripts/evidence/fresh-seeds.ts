@@ -52,7 +52,7 @@ function parsePlan(): Plan | "help" {
   });
   if (values.help) return "help";
   const unknown = positionals.find((name) => !SYSTEM_NAMES.includes(name));
-  if (unknown !== undefined) throw new Refusal(`no system is named ${unknown}; allowed are ${SYSTEM_NAMES.join(", ")}`);
+  if (unknown !== undefined) throw new Refusal(`no system is named ${unknown}; choose from ${SYSTEM_NAMES.join(", ")}`);
   if (values.minutes === undefined) throw new Refusal("--minutes is missing; try npm run seeds -- --minutes 10");
   const systems = positionals.length === 0 ? SYSTEM_NAMES : [...new Set(positionals)];
   return {
@@ -100,7 +100,7 @@ async function runSystem(
 function judge(report: string): Verdict {
   const { seeds, totals } = parseReport(report);
   const [first] = seeds;
-  if (first === undefined) return { hasPassed: false, text: "NO SEED RAN; give more --minutes" };
+  if (first === undefined) return { hasPassed: false, text: "NO SEED RAN; increase --minutes" };
   const ran = `${totals.runs} seeds from ${first.from} on`;
   if (totals.failing === 0) return { hasPassed: true, text: `${ran}, none failed` };
   return { hasPassed: false, text: `${ran}, ${totals.failing} FAILED; see ${report}` };

@@ -41,7 +41,7 @@ export interface SittingPlan<Results> extends Selection<Results> {
 export function unfinishedCommit<Results>(selection: Selection<Results>): string | undefined {
   const [commit, other] = new Set(selection.names.flatMap((name) => unfinishedOrigin(selection, name)?.commit ?? []));
   if (other === undefined) return commit;
-  throw new Refusal("these parts are unfinished at different commits (see --status): name some, or give --commit");
+  throw new Refusal("these parts are unfinished at different commits (see --status): select fewer, or pass --commit");
 }
 
 /** Lists the parts that remain to be measured or, if none remain, the release that the results belong to. */

@@ -81,7 +81,7 @@ export async function runCommand(
   const { stdout, output } = program;
   const isResult = verdict === undefined ? status === 0 : (status === 0 || status === 1) && verdict.test(stdout);
   if (isResult || signal?.aborted) return { command, stdout, hasFailed: status === 1 };
-  throw new Refusal(`\`${command}\` ended with status ${status}:\n${output.slice(-OUTPUT_SHOWN_CHARS)}`);
+  throw new Refusal(`\`${command}\` exited with status ${status}:\n${output.slice(-OUTPUT_SHOWN_CHARS)}`);
 }
 
 /** The description of a part that runs one command. */

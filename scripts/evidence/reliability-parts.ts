@@ -91,7 +91,7 @@ function torturePart(minutes: number, size: Program<Printed>["size"]): Part<Prin
     size,
     async run(command) {
       const reason = whyNoHosts();
-      if (reason !== undefined) throw new Refusal(`torture on hosts of their own ${reason}`);
+      if (reason !== undefined) throw new Refusal(`the torture test with separate hosts ${reason}`);
       return runCommand(command, { verdict: VIOLATIONS });
     },
     hasFailed,
