@@ -1,4 +1,4 @@
-// The catalogue itself: every patch fits the source of today, and what it makes still parses.
+// Validates the mutation catalogue: every patch applies to the current source, and the result still parses.
 import assert from "node:assert/strict";
 import test from "node:test";
 import ts from "typescript";

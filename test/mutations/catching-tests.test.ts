@@ -1,4 +1,4 @@
-// The list of catching tests names bugs and tests that exist. The sim tier proves that the tests catch the bugs.
+// Checks that the bugs and tests named in catching-tests.ts exist. The sim tier verifies that the tests catch the bugs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { plantedBugs } from "./catalogue/index.ts";

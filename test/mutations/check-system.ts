@@ -1,6 +1,7 @@
-// The sim tier's check of one system's planted bugs: random seeds find the common ones, and named tests catch the rest.
+// Checks that the injected bugs of one simulated system are detected: random seeds find the common ones, and named
+// tests catch the rest.
 //
-//   KEELSON_SEEDS=5001..9000   hunts with these seeds instead, which is like a change of the simulator's draws
+//   KEELSON_SEEDS=5001..9000   uses these seeds instead, which imitates a change in the simulator's random choices
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { seedRange } from "../support/seed-range.ts";
@@ -12,18 +13,18 @@ import { behindSwitch } from "./switched-patches.ts";
 import { assertCatches } from "./tests-against-patches.ts";
 
 /**
- * A hunt gives up after this many seeds. It ends at the first find, so a high limit costs nothing. A bug that one of 50
- * seeds finds survives 1,000 of them once in 600 million times.
+ * The maximum number of seeds per bug. The search stops at the first detection, so a high limit costs nothing. A bug
+ * that 1 in 50 seeds detects survives 1,000 seeds with a probability of 1 in 600 million.
  */
 const SEEDS_MAX: Readonly<Record<System, number>> = { core: 5000, members: 2000, join: 2000, full: 1000 };
-/** The seeds that run with each harmless change. */
+/** The number of seeds to run for each control (a harmless change). */
 const CONTROL_SEEDS: Readonly<Record<System, number>> = { core: 20, members: 4, join: 4, full: 4 };
 /**
- * An unlucky hunt on a slow machine must not time out. With Infinity, Node would apply the runner's shorter default.
+ * An unlucky search on a slow machine must not time out. With Infinity, Node would apply the runner's shorter default.
  */
 const HUNT_MS_MAX = 1_800_000;
 
-/** Declares a test for each planted bug and each harmless change of this system. */
+/** Declares a test for each injected bug and each harmless change of this system. */
 export function checkSystem(system: System): void {
   const isOwn = (mutation: Mutation): boolean => (mutation.system ?? "core") === system;
   const testOf = new Map(catchingTests);
@@ -48,7 +49,7 @@ export function checkSystem(system: System): void {
         `${bug.name} survived ${seeds} seeds; if it has become rare, name its test in catching-tests.ts`,
       );
       t.diagnostic(`${bug.name}: seed ${found.seed}, ${found.oracle}: ${found.rule}`);
-      // In the same worker, so this also shows that no earlier bug has left damage behind.
+      // This runs in the same worker, so it also shows that no earlier bug has corrupted the worker's state.
       const { found: anyway } = await shared.run([found.seed]);
       assert.equal(anyway, undefined, `replay: keelson simulate --system ${system} --seed ${found.seed}`);
     });

@@ -1,14 +1,14 @@
-// Whether a named test exists, judging by the text of its file.
+// Checks whether a named test exists by searching the source of its file.
 import path from "node:path";
 import { readSource } from "./patched-modules.ts";
 import { escapeRegExp, type TestName } from "./tests-against-patches.ts";
 
-/** The name may begin with those of its suites. */
+/** Returns whether the file declares the test. The name may be prefixed with suite names, joined by " > ". */
 export function isDeclared({ file, name }: TestName): boolean {
   return name.split(" > ").every((own) => declares(file, own));
 }
 
-/** Whether the file, or one that it imports from its own folder, spells this name of a test or a suite. */
+/** Whether the file, or one that it imports from its own folder, contains this test or suite name. */
 function declares(file: string, name: string): boolean {
   const text = withLocalImports(file).map(readSource).join("\n");
   const templates = [...text.matchAll(/\b(?:test|describe)\(`([^`]+)`/g)].map(([, template = ""]) => template);
@@ -25,7 +25,7 @@ function withLocalImports(file: string): string[] {
   return [...files];
 }
 
-/** Any text may stand for a placeholder of the template. */
+/** Whether `name` matches a template literal, where each placeholder matches any text. */
 function fits(template: string, name: string): boolean {
   return new RegExp(
     `^${template

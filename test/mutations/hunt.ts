@@ -1,9 +1,9 @@
-// The hunt for planted bugs with ordinary random seeds, and its statistics.
+// Searches for injected bugs with ordinary random seeds, and computes detection statistics.
 import { plantedBugs } from "./catalogue/index.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 import { type BlockResult, runBlock } from "./seed-block.ts";
 
-/** One bug against one block of seeds; blocks of a bug are disjoint and as long as its ceiling. */
+/** The result of one block of seeds for one bug. A bug's blocks are disjoint, and each has `ceiling` seeds. */
 export interface Hunt {
   readonly bug: string;
   readonly block: number;
@@ -29,7 +29,7 @@ export interface Verdict {
   readonly bug: PlantedBug;
   readonly blocks: number;
   readonly blocksFound: number;
-  /** Median of the seeds needed; a block without a find counts as more than its ceiling. */
+  /** The median number of seeds needed. A block that did not detect the bug counts as Infinity. */
   readonly medianSeeds: number;
   readonly mostSeeds: number;
   /** The oracles that detected the bug, with their counts, the most frequent first. */
@@ -37,7 +37,7 @@ export interface Verdict {
   readonly rules: readonly (readonly [string, number])[];
 }
 
-/** One verdict for each bug that was hunted, in the order of the catalogue. */
+/** Combines the results by bug, in catalogue order. */
 export function verdictsOf(hunts: readonly Hunt[]): Verdict[] {
   return plantedBugs.flatMap((bug) => {
     const results = hunts.filter((hunt) => hunt.bug === bug.name).map(({ result }) => result);

@@ -1,4 +1,4 @@
-// The planted bugs of the system `members`. Each system has a file, so that the runner can check them side by side.
+// Checks the injected bugs of the `members` system. Each system has its own file, so that they run in parallel.
 import { checkSystem } from "./check-system.ts";
 
 checkSystem("members");

@@ -1,4 +1,4 @@
-// The operator mutants of a small text, all of them.
+// Tests the generation of operator mutants on small code snippets.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

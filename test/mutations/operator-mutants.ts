@@ -13,8 +13,8 @@ export interface OperatorMutant {
 }
 
 /**
- * All mutants of a TypeScript text, in source order. Assertions are left alone: a weaker one is never noticed while it
- * holds, and a stronger one always is. The planted bugs exercise them.
+ * Returns all mutants of a TypeScript text, in source order. Assertions are not mutated, because a weaker assertion is
+ * never detected and a stronger one always is. The injected bugs exercise them instead.
  */
 export function operatorMutants(text: string): OperatorMutant[] {
   const source = ts.createSourceFile("mutated.ts", text, ts.ScriptTarget.Latest, true);

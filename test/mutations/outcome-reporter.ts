@@ -1,20 +1,20 @@
 // A reporter for Node's test runner that prints the outcome of each test as one line of JSON.
 import type { TestEvent } from "node:test/reporters";
 
-/** What became of a test. */
+/** The outcome of one test. */
 export interface Outcome {
   /** The names of its suites and its own, joined by " > ". */
   readonly name: string;
-  /** "failed": the test ran and threw. "broke": it timed out, was cancelled, or met code that can't run. */
+  /** "failed": the test ran and threw. "broke": it timed out, was cancelled, or the patched code is invalid. */
   readonly result: "passed" | "failed" | "was skipped" | "broke";
   readonly error?: string;
 }
 
 type Ended = Extract<TestEvent, { type: "test:pass" | "test:fail" }>;
 
-/** The kinds of failure, in Node's words, that the code of a test causes. */
+/** Node's failure types that mean that the test's own code threw. */
 const THROWN = ["testCodeFailure", "uncaughtException", "unhandledRejection"];
-/** These errors reveal a faulty patch, and not the mistake that it was meant to make. */
+/** These errors indicate an invalid patch, not the bug that the patch was meant to inject. */
 const FAULTY_PATCH = /ReferenceError|SyntaxError|ERR_MODULE_NOT_FOUND/;
 
 // biome-ignore lint/style/noDefaultExport: Node loads a reporter from the default export

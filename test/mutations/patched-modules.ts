@@ -1,4 +1,4 @@
-// A loader hook that patches modules in this thread only. The shipped code has no hooks for planted bugs.
+// A loader hook that patches modules in this thread only. The shipped code has no hooks for injected bugs.
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import path from "node:path";

@@ -1,4 +1,4 @@
-// Planted bugs: patches of the source that exist only while a test runs, with the violations that they should cause.
+// Types for injected bugs: source patches that are applied only while a test runs, and that should cause a violation.
 import type { AnySystemName } from "../../src/lab/simulator/index.ts";
 
 /** A replacement in one file. The text to find must occur exactly once. */
@@ -9,13 +9,13 @@ export interface Patch {
   readonly replace: string;
 }
 
-/** The global variable that selects one of several bugs that are planted together (switched-patches.ts). */
+/** The global variable that selects one of several bugs that are injected together (switched-patches.ts). */
 export const SWITCH = "keelsonPlantedBug";
 
 /** S: breaks safety; L: breaks liveness; D: breaks durability. */
 export type Kind = "S" | "L" | "D";
 
-/** The system whose seeds hunt a bug, as in `keelson simulate --system`. */
+/** The simulated system in which a bug runs, as in `keelson simulate --system`. */
 export type System = AnySystemName;
 
 /** A set of patches, and the system that exercises them. */
@@ -25,12 +25,13 @@ export interface Mutation {
   readonly system?: System;
 }
 
-/** A historical or plausible mistake. */
+/** A bug that a real system had, or a plausible one. */
 export interface PlantedBug extends Mutation {
   readonly name: string;
   /**
-   * Up to 100: bugs that real systems had. From 101: invented bugs, from 200 in whole members, from 300 in the API and
-   * the client, from 500 in joining, and from 600 in the transport and the start. Variants share a number.
+   * Numbers up to 100 are bugs that real systems had. The rest are invented: from 101 in the Raft core, from 200 in
+   * database members, from 300 in the API and the client, from 500 in joining, and from 600 in the transport and
+   * startup. Variants share a number.
    */
   readonly number: number;
   /** What the bug does, in one sentence. */
@@ -46,10 +47,7 @@ export interface Control extends Mutation {
   readonly does: string;
 }
 
-/**
- * The third of the list to leave out while tuning faults and oracles, and to run at the end: 1, 4, 7, ... and 103, 106,
- * ...
- */
+/** Whether a bug is in the held-out third (1, 4, 7, ...), which is used for evaluation but not for tuning. */
 export function isHeldBack({ number }: PlantedBug): boolean {
   return number % 3 === 1;
 }

@@ -13,13 +13,13 @@ export interface SeedBlock {
 export interface BlockResult {
   /** The number of seeds that ran, including the failing one. */
   readonly seeds: number;
-  /** Undefined: no oracle found a violation. */
+  /** The first violation, or undefined if all seeds passed. */
   readonly found?: { readonly seed: string; readonly oracle: string; readonly rule: string; readonly detail: string };
   readonly wallMs: number;
 }
 
 interface RunOptions {
-  /** The position of the switch, if the patches have one (switched-patches.ts). Without it, all of them are off. */
+  /** Selects which of the combined bugs is active (see switched-patches.ts). By default, none is. */
   readonly position?: number;
   readonly onSeed?: (news: SeedNews) => void;
 }
@@ -127,7 +127,7 @@ class Watchdog {
     this.#timer = setInterval(() => {
       worker.cpuUsage().then(
         ({ user, system }) => this.#look((user + system) / 1000, hangs),
-        () => this.stop(), // it has ended meanwhile
+        () => this.stop(), // the worker has exited
       );
     }, LOOK_EVERY_MS);
   }

@@ -1,4 +1,4 @@
-// The worker thread of a hunt. It loads a patched system, and runs the seeds of each task until one fails.
+// A worker thread that loads a patched simulator, and runs the seeds of each task until one fails.
 import { on } from "node:events";
 import { enableCompileCache } from "node:module";
 import path from "node:path";
@@ -11,7 +11,7 @@ import { type Mutation, SWITCH } from "./planted-bug.ts";
 /** A message to the worker, whose `workerData` is a Mutation. */
 export interface SeedTask {
   readonly seeds: readonly string[];
-  /** The position of the switch, if the patches have one (switched-patches.ts). */
+  /** Selects which of the combined bugs is active, if any (see switched-patches.ts). */
   readonly position: number | undefined;
 }
 

@@ -19,7 +19,7 @@ function mutation(...changes: readonly (readonly [string, string])[]): Mutation 
   return { patches: changes.map(([find, replace]) => ({ file: "x.ts", find, replace })) };
 }
 
-/** The value of the source with the patches of each mutation, and finally with none. Undefined: it isn't switched. */
+/** Evaluates the source with each mutation, and finally with none. An unswitchable mutation yields undefined. */
 function valuesWith(...mutations: readonly Mutation[]): unknown[] {
   const { patches, positions } = behindSwitch(mutations, () => SOURCE);
   const valueAt = (position?: number) => runInNewContext(patches[0]?.replace ?? "", { [SWITCH]: position });

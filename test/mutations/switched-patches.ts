@@ -1,7 +1,7 @@
-// Plants many bugs into one copy of the source, behind a switch that selects one of them ("mutant schemata").
+// Injects many bugs into one copy of the source, behind a switch that selects one of them ("mutant schemata").
 //
 // Most bugs are found within three seeds, but a new worker needs several times longer to load and optimize the
-// simulator than to run those. With a switch, one worker hunts all of them. Each patched function gets one body per
+// simulator than to run those. With a switch, one worker tests all of them. Each patched function gets one body per
 // bug:
 //
 //   function isQuorum(votes) {
@@ -22,10 +22,10 @@ export interface SwitchedPatches {
   readonly positions: ReadonlyMap<Mutation, number>;
 }
 
-/** A source file, cut at the bodies of its outermost functions. Invariant: `around` has one element more. */
+/** A source file, split at the bodies of its outermost functions. `around` has one more element than `bodies`. */
 interface Outline {
   readonly around: readonly string[];
-  /** As blocks, also those of arrow functions. */
+  /** The function bodies. The expression body of an arrow function is converted to a block. */
   readonly bodies: readonly string[];
 }
 

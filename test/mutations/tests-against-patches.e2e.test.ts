@@ -1,4 +1,4 @@
-// The proof that a test catches a mistake accepts nothing but a pass without the patch and a failure with it.
+// Tests `assertCatches`, which must accept only a test that passes without the patch and fails with it.
 import assert from "node:assert/strict";
 import { realpathSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -17,7 +17,7 @@ export interface TestName {
   readonly name: string;
 }
 
-/** A mistake, and the test that must catch it. */
+/** An injected bug, and the test that must catch it. */
 export interface Catch {
   readonly patches: readonly Patch[];
   readonly test: TestName;
@@ -25,10 +25,10 @@ export interface Catch {
 
 /** Raft's tests normally need under two seconds of CPU time. After this much, they count as hung. */
 const HANGS_AFTER_CPU_S = 15;
-/** Two runs of a test fit into the time of the test that compares them. */
+/** The time limit of one run. Two runs must fit within the timeout of the calling test. */
 const RUN_MS_MAX = 140_000;
 
-/** The tests that have passed without a patch. Several mistakes may name the same test. */
+/** The tests that have passed without a patch. Several bugs may name the same test. */
 const passed = new Set<string>();
 
 /** Whether a test failed, crashed or hung. Paths are relative to the project's root. */
