@@ -6,7 +6,7 @@ import { controls, openBugs, plantedBugs } from "./catalogue/index.ts";
 import { patchedSources, patchText } from "./patched-modules.ts";
 import type { Mutation } from "./planted-bug.ts";
 
-test("every patch finds its text exactly once, and the patched source parses", () => {
+test("every mutation patch matches exactly once, and the patched source parses", () => {
   for (const { name, patches } of [...plantedBugs, ...controls]) {
     for (const source of patchedSources(patches).values()) {
       const { diagnostics } = ts.transpileModule(source, { reportDiagnostics: true });
@@ -19,15 +19,15 @@ test("every patch finds its text exactly once, and the patched source parses", (
   }
 });
 
-test("a patch whose text is missing, or stands twice, is an error that names file and text", () => {
+test("a mutation patch with zero or two matches throws an error that names the file and the text", () => {
   const patch = { file: "x.ts", find: "a + b", replace: "a - b" };
   assert.equal(patchText("x.ts", "return a + b;", [patch]), "return a - b;");
-  assert.throws(() => patchText("x.ts", "return a * b;", [patch]), /x\.ts holds 0 times.*a \+ b/);
-  assert.throws(() => patchText("x.ts", "a + b; a + b;", [patch]), /x\.ts holds 2 times/);
+  assert.throws(() => patchText("x.ts", "return a * b;", [patch]), /x\.ts has 0 matches.*a \+ b/);
+  assert.throws(() => patchText("x.ts", "a + b; a + b;", [patch]), /x\.ts has 2 matches/);
   assert.equal(patchText("y.ts", "return a * b;", [patch]), "return a * b;");
 });
 
-test("names are unique, and a third of the list is held back", () => {
+test("injected bug names are unique, and a third of the bugs is held out from tuning", () => {
   const names = [...plantedBugs, ...controls].map(({ name }) => name);
   assert.equal(new Set(names).size, names.length);
   for (const { name, patches } of plantedBugs) assert.ok(patches.length > 0, name);
@@ -35,7 +35,7 @@ test("names are unique, and a third of the list is held back", () => {
   assert.ok(share > 0.3 && share < 0.4, `${share} of the list is held back`);
 });
 
-test("every system has a control without a patch, so that `npm run mutate -- --controls` runs its seeds as they are", () => {
+test("every simulated system has an unpatched control for `npm run mutate -- --controls`", () => {
   const systemsOf = (changes: readonly Mutation[]) => new Set(changes.map(({ system = "core" }) => system));
   assert.deepEqual(systemsOf(controls.filter(({ patches }) => patches.length === 0)), systemsOf(plantedBugs));
 });

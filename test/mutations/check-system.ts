@@ -42,7 +42,7 @@ export function checkSystem(system: System): void {
   const { firstSeed: from, seeds: count } = seedRange(SEEDS_MAX[system]);
 
   for (const bug of hunted) {
-    test(`${bug.name} is found by a seed that passes without it`, { timeout: HUNT_MS_MAX }, async (t) => {
+    test(`injected bug ${bug.name} is found by a seed that otherwise passes`, { timeout: HUNT_MS_MAX }, async (t) => {
       const { found, seeds } = await run(bug, seedsOf({ from, count }));
       assert.ok(
         found,
@@ -56,7 +56,7 @@ export function checkSystem(system: System): void {
   }
 
   for (const control of harmless) {
-    test(`${control.name} is no bug, and fails no seed`, async () => {
+    test(`harmless change ${control.name} causes no violation`, async () => {
       assert.equal((await run(control, seedsOf({ from, count: CONTROL_SEEDS[system] }))).found, undefined);
     });
   }

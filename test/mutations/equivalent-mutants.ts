@@ -17,10 +17,10 @@ export interface EquivalentMutant {
 const skipped = (condition: string) => `false && (${condition})`;
 
 const NO_NEWS =
-  "a quorum that is not beyond the commit index commits nothing again, and who asks does nothing more then";
+  "a quorum index at or below the commit index commits nothing new, so the caller has nothing more to do";
 const COMPLETE =
-  "what is committed here stands in every later leader's log (Leader Completeness), so the case does not come";
-const CALLER = "only a leader comes here, the caller has looked";
+  "committed entries are in every later leader's log (Leader Completeness), so this case cannot occur";
+const CALLER = "the caller has already checked that the node is the leader";
 
 /** The fields that identify a mutant in the list. */
 export interface Described {
@@ -46,7 +46,7 @@ export function splitEquivalents<Mutant extends Omit<Described, "file">>(
     });
     const mutant = found[(occurrence ?? 1) - 1];
     if (mutant === undefined || (occurrence === undefined && found.length > 1)) {
-      throw new Error(`${file} has ${found.length} mutants that make of "${was}" in the line ${line}: ${becomes}`);
+      throw new Error(`${file} has ${found.length} mutants that change "${was}" to "${becomes}" in the line ${line}`);
     }
     reasons.set(mutant, why);
   }
@@ -77,14 +77,14 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (quorumMatch <= stateMachine.commitIndex) return false;",
     was: "false",
     becomes: "true",
-    why: "the only caller that asks then looks for reads to answer, of which there are none that were not answered before",
+    why: "the only caller that uses the result then looks for reads to serve, and finds no new ones",
   },
   {
     file: "commit.ts",
     line: "if (log.termAt(quorumMatch) !== voting.currentTerm) return false;",
     was: "false",
     becomes: "true",
-    why: "likewise: without a commit in this term no read is answered",
+    why: "no read is served until an entry of the current term is committed",
   },
   {
     file: "handlers/append-entries-messages.ts",
@@ -105,14 +105,14 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });",
     was: " - 1",
     becomes: "",
-    why: "the follower's term at a refused index is smaller than the leader's there, so the search goes down at least one step",
+    why: "at a rejected index the follower's term is lower than the leader's, so the search steps back anyway",
   },
   {
     file: "handlers/install-snapshot-messages.ts",
     line: "if (message.offset === incoming.offset && message.chunk.byteLength > 0) {",
     was: ">",
     becomes: ">=",
-    why: "an empty chunk more in the list is no byte more in the snapshot",
+    why: "an additional empty chunk does not change the snapshot",
   },
   ...[
     ["hasAdvanced", skipped("hasAdvanced")],
@@ -123,21 +123,21 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (hasAdvanced) advanceCommit(raft);",
     was,
     becomes,
-    why: "a snapshot, and what its receiver has committed, ends before the first entry of the term that is not committed yet",
+    why: "a snapshot and its receiver's commit index both precede the term's first uncommitted entry",
   })),
   {
     file: "log.ts",
     line: "if (bytesMax === undefined) return entries;",
     was: "bytesMax === undefined",
     becomes: skipped("bytesMax === undefined"),
-    why: "no number is larger than undefined, so nothing is cut; only time is lost",
+    why: "no number is greater than undefined, so no entry is dropped; the code is only slower",
   },
   {
     file: "log.ts",
     line: "if (index > this.#durableIndex && this.termAt(index) === term) this.#durableIndex = index;",
     was: ">",
     becomes: ">=",
-    why: "the index becomes what it is",
+    why: "the index is assigned its current value",
   },
   {
     file: "log.ts",
@@ -145,7 +145,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     occurrence: 1,
     was: ">",
     becomes: ">=",
-    why: "at 0 the term is 0, which is not larger than any",
+    why: "the term at index 0 is 0, which is never greater than another term",
   },
   {
     file: "log.ts",
@@ -166,28 +166,28 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "this.#steps = [{ index, membership: base }, ...this.#steps.filter((step) => step.index > index)];",
     was: ">",
     becomes: ">=",
-    why: "the step that stays has the index and the membership of the base before it",
+    why: "the additional step has the same index and membership as the base",
   },
   {
     file: "quorum.ts",
     line: "if (value <= highest) continue;",
     was: "<=",
     becomes: "<",
-    why: "counting for the same value again finds the same",
+    why: "counting again for the same value gives the same result",
   },
   {
     file: "raft-node.ts",
     line: "#flushed = false;",
     was: "false",
     becomes: "true",
-    why: "at the beginning there is no leader, so there is nothing to send or to answer",
+    why: "there is no leader at startup, so there are no messages or reads to flush",
   },
   {
     file: "compaction.ts",
     line: "memberships.compactTo(upTo);",
     was: "memberships.compactTo(upTo);",
     becomes: ";",
-    why: "no caller asks for what held before the log begins; memory",
+    why: "no caller requests a membership from before the start of the log, so only memory usage changes",
   },
   {
     file: "read-index.ts",
@@ -201,7 +201,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (leader === undefined || leader.pendingReads.length === 0) return;",
     was: "leader === undefined || leader.pendingReads.length === 0",
     becomes: skipped("leader === undefined || leader.pendingReads.length === 0"),
-    why: "without a leader nothing is committed in its term, which the next line asks; without reads the loop ends at once",
+    why: "the next line returns on a node that is not the leader, and without reads the loop does nothing",
   },
   {
     file: "replication.ts",
@@ -215,7 +215,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (due.length === 0) return;",
     was: "due.length === 0",
     becomes: skipped("due.length === 0"),
-    why: "if no follower is due, none is asked",
+    why: "if no follower is due, no message is sent",
   },
   ...["if (leader === undefined) return;", "if (leader === undefined) return false;"].map((line) => ({
     file: "timers.ts",

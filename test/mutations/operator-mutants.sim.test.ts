@@ -9,7 +9,7 @@ import { operatorMutants } from "./operator-mutants.ts";
 const changes = (text: string) =>
   operatorMutants(text).map(({ line, was, becomes }) => `${line}: ${was} -> ${becomes}`);
 
-test("comparisons move by one and turn round, conditions are left out", () => {
+test("operatorMutants shifts the boundary of a comparison, inverts it, and disables its condition", () => {
   assert.deepEqual(changes("function f(a: number) {\n  if (a < 3) return;\n}"), [
     "2: a < 3 -> false && (a < 3)",
     "2: < -> <=",
@@ -17,12 +17,12 @@ test("comparisons move by one and turn round, conditions are left out", () => {
   ]);
 });
 
-test("other conditions are negated, && and || swapped", () => {
+test("operatorMutants negates other conditions, and swaps && and ||", () => {
   assert.deepEqual(changes("const x = ok ? 1 : 2;"), ["1: ok -> !(ok)"]);
   assert.deepEqual(changes("const x = a && b;"), ["1: && -> ||"]);
 });
 
-test("statements go, steps of one go, selections go, extremes swap; assertions and types stay", () => {
+test("operatorMutants removes statements, offsets and filters, swaps min and max, and skips asserts and types", () => {
   assert.deepEqual(changes("f(x);"), ["1: f(x); -> ;"]);
   assert.deepEqual(changes("const y = x - 1;"), ["1:  - 1 -> "]);
   assert.deepEqual(changes("const y = list.filter(good);"), ["1: .filter(good) -> "]);
@@ -31,14 +31,14 @@ test("statements go, steps of one go, selections go, extremes swap; assertions a
   assert.deepEqual(changes("type T = true;\ninterface U { readonly v: false }"), []);
 });
 
-test("the mutant's text differs in nothing but the place", () => {
+test("an operator mutant differs from the original only at the mutated location", () => {
   assert.deepEqual(
     operatorMutants("const x = a && b;").map(({ text }) => text),
     ["const x = a || b;"],
   );
 });
 
-test("every mutant that is said to change nothing exists, once, and is told apart from the others", () => {
+test("every listed equivalent mutant matches exactly one generated mutant", () => {
   const root = path.resolve(import.meta.dirname, "../../src/raft");
   const files = new Set(equivalentMutants.map(({ file }) => file));
   let found = 0;

@@ -13,7 +13,7 @@ export function patchText(file: string, text: string, patches: readonly Patch[])
   for (const { find, replace } of patches.filter((patch) => patch.file === file)) {
     const parts = patched.split(find);
     if (parts.length !== 2) {
-      throw new Error(`${file} holds ${parts.length - 1} times, instead of once, the text to patch: ${find}`);
+      throw new Error(`${file} has ${parts.length - 1} matches instead of one for the text to patch: ${find}`);
     }
     patched = parts.join(replace);
   }

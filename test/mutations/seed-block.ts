@@ -83,7 +83,7 @@ export class PatchedSystem {
       };
       const watchdog = new Watchdog(worker, () => {
         this[Symbol.dispose]();
-        const detail = `seed ${seeds[ran]} took more than ${HANGS_AFTER_CPU_MS} ms of a processor`;
+        const detail = `seed ${seeds[ran]} took more than ${HANGS_AFTER_CPU_MS} ms of CPU time`;
         end({ seed: seeds[ran++] ?? "", oracle: "hang", rule: "a seed ends", detail });
       });
       worker.on("message", onMessage).on("error", onError);

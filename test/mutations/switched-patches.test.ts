@@ -26,12 +26,12 @@ function valuesWith(...mutations: readonly Mutation[]): unknown[] {
   return [...mutations.map((one) => (positions.has(one) ? valueAt(positions.get(one)) : undefined)), valueAt()];
 }
 
-test("each position of the switch has all patches of one mutation, and no others", () => {
+test("each position of the mutant switch enables all patches of one mutation, and no others", () => {
   const inTwoFunctions = mutation(["n + 1", "n + 2"], ["{ n }", "{ n: -n }"]);
   assert.deepEqual(valuesWith(mutation(["n + 1", "n - 1"]), mutation(["min", "max"]), inTwoFunctions), [3, 10, -6, 5]);
 });
 
-test("a mutation with a patch outside a function's body is left out as a whole", () => {
+test("the mutant switch excludes a mutation that has any patch outside a function body", () => {
   const ofConstant = mutation(["n + 1", "n - 1"], ["LIMIT = 10", "LIMIT = 1"]);
   const ofParameter = mutation(["add(n)", "add(_, n = 0)"]);
   assert.deepEqual(valuesWith(ofConstant, ofParameter), [undefined, undefined, 5]);

@@ -34,25 +34,25 @@ function prove(name: string, replace = "a - b"): Promise<void> {
   return assertCatches({ patches: [{ file: source, find: "a + b", replace }], test: { file, name } });
 }
 
-test("a test that passes without the patch and fails with it catches the mistake", () => prove(CATCHING));
+test("assertCatches accepts a test that passes without the patch and fails with it", () => prove(CATCHING));
 
-test("the failure of another test of the file doesn't count", async () => {
+test("assertCatches ignores the failure of another test in the same file", async () => {
   await assert.rejects(prove("adds zero"), /"adds zero" must fail with the patch, but passed$/);
 });
 
-test("a test that fails anyway, is skipped, is missing or is ambiguous catches nothing", async () => {
+test("assertCatches rejects a test that always fails, is skipped, is missing or is ambiguous", async () => {
   await assert.rejects(prove("is wrong"), /must pass without the patch, but failed: AssertionError/);
   await assert.rejects(prove("is skipped"), /must pass without the patch, but was skipped/);
   await assert.rejects(prove("was renamed"), /but did not run: the file has no such test/);
   await assert.rejects(prove("has a twin"), /but is ambiguous: 2 tests have this name/);
 });
 
-test("a patch that doesn't load, or uses an unknown name, isn't caught", async () => {
+test("assertCatches rejects a patch with a syntax error or an undefined name", async () => {
   await assert.rejects(prove(CATCHING, "a +"), /must fail with the patch, but did not run: .*SyntaxError/s);
   await assert.rejects(prove(CATCHING, "a + c"), /must fail with the patch, but broke: ReferenceError/);
 });
 
-test("a test that times out, or whose process is killed, hasn't caught the mistake", async () => {
+test("assertCatches rejects a test that times out or whose process is killed", async () => {
   await assert.rejects(prove("waits", "a - b"), /must fail with the patch, but broke: test timed out/);
   await assert.rejects(prove(CATCHING, "process.kill(process.pid, 9)"), /but did not end: its process got SIGKILL/);
 });

@@ -1,4 +1,4 @@
-// Planted bugs in the ways in which a request ends.
+// Injected bugs in request completion, retries and failure handling.
 // A language model wrote them from the product's code, without reading the simulator or this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
@@ -6,7 +6,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "snapshot-keeps-older-proposals",
     kind: "S",
-    does: "an installed snapshot ends only the proposals of the current term, so older ones that it contains are proposed again",
+    does: "installing a snapshot fails only the current term's proposals, so older ones in it are proposed again",
     patches: [
       {
         file: "src/db/replica/writes/proposals.ts",
@@ -18,7 +18,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "claim-ignores-incarnation",
     kind: "S",
-    does: "a member takes entries of its earlier process for its own pending proposals",
+    does: "a restarted member mistakes its previous process's entries for its pending proposals",
     patches: [
       {
         file: "src/db/replica/commands/command-codec.ts",
@@ -30,7 +30,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "later-attempt-clears-doubt",
     kind: "S",
-    does: "a later attempt that was certainly not applied makes the client forget an earlier one of unknown outcome",
+    does: "a retry that definitely failed makes the client forget an earlier attempt with an unknown outcome",
     patches: [
       {
         file: "src/client/connection/request.ts",
@@ -43,7 +43,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "renewal-counted-from-answer",
     kind: "S",
-    does: "the client counts the time of a lease from the answer to a renewal instead of the request",
+    does: "the client measures a lease's TTL from the renewal response instead of the request",
     patches: [
       {
         file: "src/client/lease.ts",
@@ -67,7 +67,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "streams-outlive-lost-leader",
     kind: "L",
-    does: "open streams that require a leader are not ended when the leader stays lost",
+    does: "open streams that require a leader are not closed when the member remains without a leader",
     patches: [
       {
         file: "src/db/api/admission-policy.ts",

@@ -1,4 +1,4 @@
-// Planted bugs of a member's start.
+// Injected bugs in member startup.
 // A language model wrote them from the product's code, without reading the simulator or this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
@@ -18,7 +18,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "identity-moved-with-the-rest",
     kind: "L",
-    does: "the identity of a removed member moves aside together with its store instead of last",
+    does: "a removed member's identity file is quarantined together with its store instead of last",
     patches: [{ file: "src/server/identity/move-aside.ts", find: "except: [identity, wal]", replace: "except: [wal]" }],
   },
   {
@@ -37,7 +37,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "lagging-peer-vouches-for-newness",
     kind: "D",
-    does: "a peer that has not caught up may testify that an empty member has never run",
+    does: "a lagging peer is trusted when it reports that an empty member has never run",
     patches: [
       {
         file: "src/server/start/first-start.ts",
@@ -49,7 +49,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "catching-up-not-read-back",
     kind: "S",
-    does: "the mark of an unfinished first catch-up is dropped when the identity is read",
+    does: "the catchingUp flag is dropped when the identity file is read",
     patches: [
       {
         file: "src/server/identity/identity-file.ts",
@@ -61,7 +61,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "half-blank-is-enough",
     kind: "D",
-    does: "half of the first members being blank counts as a majority",
+    does: "exactly half of the initial members being empty counts as a majority",
     patches: [
       {
         file: "src/server/start/first-start.ts",
@@ -73,7 +73,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "verdict-before-all-were-asked",
     kind: "D",
-    does: "an empty first member decides as soon as a majority has been asked",
+    does: "an empty initial member decides whether to start after querying only a majority of its peers",
     patches: [
       {
         file: "src/server/start/await-first-start.ts",
@@ -85,7 +85,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "join-trusts-first-answer",
     kind: "D",
-    does: "a joining member takes the first list that has it, even if another says that its id has run",
+    does: "a joining member uses the first member list that contains it, even if another shows its ID has run",
     patches: [
       {
         file: "src/server/start/bootstrap.ts",
@@ -97,13 +97,13 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "force-applied-at-every-start",
     kind: "S",
-    does: "a new cluster is forced at every start with the flag instead of once",
+    does: "--force-new-cluster is applied at every startup instead of once",
     patches: [{ file: "src/db/join/standing.ts", find: " && marks.forced !== true", replace: "" }],
   },
   {
     name: "drawn-id-forgotten-before-identity",
     kind: "L",
-    does: "the drawn id is deleted before the identity is written",
+    does: "the generated member ID is deleted before the identity file is written",
     patches: [
       {
         file: "src/server/start/auto-start.ts",

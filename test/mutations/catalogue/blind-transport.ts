@@ -1,4 +1,4 @@
-// Planted bugs of the transport between members.
+// Injected bugs in the peer transport.
 // A language model wrote them from the product's code, without reading the simulator or this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
@@ -30,7 +30,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "own-answer-counts-in-lookup",
     kind: "L",
-    does: "a member that looks up an unknown caller takes its own answer for that of a peer",
+    does: "a member that looks up an unknown caller mistakes its own response for a peer's",
     patches: [
       {
         file: "src/db/adapters/peers/known-members.ts",
@@ -55,7 +55,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "reached-address-kept-from-first-time",
     kind: "L",
-    does: "a lane remembers only the first address at which it reached the peer, so refusals at a later one are not reported",
+    does: "a lane remembers only the peer's first address, so refused connections at a later one go unreported",
     patches: [
       {
         file: "src/db/adapters/peers/outgoing-lane.ts",
@@ -91,7 +91,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "restarting-member-reports-blank",
     kind: "D",
-    does: "a first member that is still reading its files at a restart reports that it is blank",
+    does: "a restarting initial member reports that it is empty while it is still reading its files",
     patches: [
       {
         file: "src/server/peers/member-report.ts",
@@ -103,7 +103,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "introduced-members-get-no-lanes",
     kind: "L",
-    does: "members known only from the lists of peers are accepted but never answered",
+    does: "members known only from peers' member lists can connect, but never receive responses",
     patches: [
       {
         file: "src/server/peers/peers.ts",
@@ -115,7 +115,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "backoff-without-ceiling",
     kind: "L",
-    does: "the pause between attempts to connect doubles without limit",
+    does: "the reconnect backoff doubles without limit",
     patches: [
       {
         file: "src/db/adapters/peers/outgoing-lane.ts",
@@ -139,7 +139,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "writes-count-as-life",
     kind: "L",
-    does: "a write of messages resets the count of silent pings",
+    does: "sending messages resets the count of unanswered pings",
     patches: [
       {
         file: "src/db/adapters/peers/outgoing-lane.ts",
@@ -151,7 +151,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "lost-peer-stays-active",
     kind: "L",
-    does: "a lane keeps the time since which its peer responds after the connection is lost",
+    does: "a lane still reports its peer as active after the connection is lost",
     patches: [{ file: "src/db/adapters/peers/outgoing-lane.ts", find: "this._readySince = undefined;", replace: "" }],
   },
   {
@@ -169,7 +169,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "vote-request-carries-wrong-log-term",
     kind: "S",
-    does: "a request for a vote is encoded with the term of the candidate as that of its last entry",
+    does: "RequestVote is encoded with the candidate's current term as lastLogTerm",
     patches: [
       {
         file: "src/db/adapters/peers/raft-codec.ts",
@@ -181,7 +181,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "incoming-call-disarms-death-watch",
     kind: "L",
-    does: "a connection from a peer makes the death watch forget that the peer was reached",
+    does: "an incoming connection makes the crash detector forget that the peer was reachable",
     patches: [
       {
         file: "src/db/adapters/peers/death-watch.ts",
@@ -205,7 +205,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "successor-hides-removal",
     kind: "L",
-    does: "a member that is called under the id of its predecessor does not tell a removed caller of its removal",
+    does: "a member contacted under its predecessor's ID does not tell a removed caller that it was removed",
     patches: [
       {
         file: "src/db/adapters/peers/hello.ts",
@@ -217,7 +217,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "any-challenge-proves-responder",
     kind: "S",
-    does: "a caller takes any challenge that contains a proof as a proof of the secret",
+    does: "the connecting member accepts any proof of the peer secret without verifying it",
     patches: [
       {
         file: "src/db/adapters/peers/proofs.ts",

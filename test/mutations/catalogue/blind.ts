@@ -1,5 +1,5 @@
-// Planted bugs of a blind test. A language model wrote them from the product's code, without reading the simulator or
-// this catalogue.
+// Injected bugs for a blind test of the simulator. A language model wrote them from the product's code, without reading
+// the simulator or this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "patches">[] = [
@@ -33,7 +33,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     name: "read-round-confirms-newer-batches",
     system: "members",
     kind: "S",
-    does: "The answer to a read-index round confirms every batch in flight, also those that were asked later.",
+    does: "A ReadIndex response confirms every read batch in flight, including those requested later.",
     patches: [
       {
         file: "src/db/replica/reads.ts",
@@ -46,7 +46,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     name: "stall-forgiveness-shortens-leases",
     system: "members",
     kind: "S",
-    does: "After a stall the leader sets every lease to the forgiven deadline, even when that is earlier than the deadline it had.",
+    does: "After a stall, the leader sets every lease to the extended deadline, even if that shortens the lease.",
     patches: [
       {
         file: "src/db/replica/leases/leader-leases.ts",
@@ -85,7 +85,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     name: "snapshot-keeps-sent-proposals",
     system: "members",
     kind: "S",
-    does: "An early return skips giving up the pending proposals when a snapshot replaces the store.",
+    does: "An early return skips failing the pending proposals when a snapshot replaces the store.",
     patches: [
       {
         file: "src/db/replica/replica.ts",
@@ -151,7 +151,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     name: "count-beyond-limit-uses-current-keys",
     system: "members",
     kind: "S",
-    does: "Keys that a range only counts are tested for existing now instead of at the revision being read.",
+    does: "A range counts keys at the current revision instead of the requested one.",
     patches: [
       {
         file: "src/db/mvcc/range.ts",
@@ -234,7 +234,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     name: "timed-out-write-counts-as-not-now",
     system: "full",
     kind: "S",
-    does: "The client treats every answer that makes it leave a member as proof that the member did nothing, including 'request timed out' and 'server stopped'.",
+    does: "The client treats every error that causes a failover, including a timeout, as a definite failure.",
     patches: [
       {
         file: "src/client/errors.ts",

@@ -1,4 +1,4 @@
-// Planted bugs in the commands, options and queries that only calls use.
+// Injected bugs in API features such as permissions, alarms, range filters, transactions and watch cancellation.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -33,7 +33,7 @@ export const callBugs: readonly PlantedBug[] = [
     "createRevision <= maxCreateRevision",
     "createRevision < maxCreateRevision",
   ]),
-  callBug(335, "last-key-decides-comparison", "a comparison of a range holds if it does for the last key", [
+  callBug(335, "last-key-decides-comparison", "a range comparison succeeds if it holds for the last key", [
     "db/mvcc/txn.ts",
     "if (!holdsForAll) return;",
     "",
@@ -59,12 +59,12 @@ export const callBugs: readonly PlantedBug[] = [
     "a failure branch may keep the value of a key that was just deleted",
     ["db/mvcc/check-request.ts", "mayKeepDeleted(failure, deleted)", "mayKeepDeleted(failure, [])"],
   ),
-  callBug(340, "users-applied-before-commit-is-durable", "a crash takes a member back to older permissions", [
+  callBug(340, "users-applied-before-commit-is-durable", "a crash reverts a member to older permissions", [
     "db/replica/ready-pipeline.ts",
     "return index <= this.recoveredCommitIndex || index <= this.wal.durableCommitIndex;",
     "return true;",
   ]),
-  callBug(341, "large-revision-holds-no-history", "a compaction after a large revision ends watchers that kept up", [
+  callBug(341, "large-revision-holds-no-history", "a compaction after a large revision cancels synced watchers", [
     "db/mvcc/watch/watchable-store.ts",
     "    for (const watcher of watchers) this.hold.add(watcher);\n",
     "",

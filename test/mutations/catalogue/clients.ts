@@ -1,5 +1,5 @@
-// Bugs of the client and the API, which only the system `full` runs. Those up to 303, and from 319 on, resemble
-// faults that Keelson had.
+// Injected bugs in the client and the API, which only the `full` system runs. Bugs 300 to 303, and 319 and above,
+// resemble real bugs that Keelson once had.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const REQUEST = "src/client/connection/request.ts";
@@ -33,7 +33,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 301,
       name: "hung-member-never-left",
       kind: "L",
-      does: "The client stays with a member that answers neither calls nor pings.",
+      does: "The client never fails over from a member that responds to neither calls nor pings.",
     },
     {
       file: "src/client/grpc/liveness.ts",
@@ -56,7 +56,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 303,
       name: "loss-reported-by-timer",
       kind: "S",
-      does: "After a pause of its process, a holder runs on until a timer reports the loss of its lease.",
+      does: "After a process pause, a lock holder keeps running until a timer reports that its lease was lost.",
     },
     {
       file: "src/client/lease-expiry.ts",
@@ -113,7 +113,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 308,
       name: "fragments-dropped",
       kind: "S",
-      does: "Of a revision that comes in fragments, a watch delivers only the last one.",
+      does: "A watch delivers only the last fragment of a fragmented revision.",
       ceiling: 300,
     },
     {
@@ -172,7 +172,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 313,
       name: "closed-lease-renewed",
       kind: "L",
-      does: "The client renews a lease after the program has closed it.",
+      does: "The client renews a lease after the application has closed it.",
     },
     { file: "src/client/lease.ts", find: "    this.#end.abort(UNNEEDED);\n", replace: "" },
   ),
@@ -220,7 +220,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 317,
       name: "empty-key-sent-as-start",
       kind: "L",
-      does: "A read of all keys from the empty one sends that key, which members refuse.",
+      does: "A from-key read of the empty key sends that key unchanged, which members reject.",
     },
     {
       file: "src/client/kv/key-value.ts",
@@ -233,7 +233,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 318,
       name: "stream-window-not-returned",
       kind: "L",
-      does: "A receiver never returns the window of a stream, so a long response stalls.",
+      does: "A receiver never sends WINDOW_UPDATE for a stream, so a long response stalls.",
       ceiling: 300,
     },
     {
@@ -247,7 +247,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 319,
       name: "overlapping-reads-mix-revisions",
       kind: "S",
-      does: "Reads that begin before a transaction's first answer each see the newest revision.",
+      does: "Reads that begin before a transaction's first response each see the newest revision.",
     },
     READS_DONT_WAIT,
   ),
@@ -296,7 +296,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       number: 324,
       name: "failed-release-not-retried",
       kind: "L",
-      does: "The client gives up a release after one failed call, so the lock stays blocked for its TTL.",
+      does: "The client does not retry a failed release, so the lock stays blocked for its TTL.",
     },
     { file: "src/client/lease.ts", find: "options.retriesInBackground && isWorthRetrying(error)", replace: "false" },
   ),

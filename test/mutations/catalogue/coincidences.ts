@@ -1,4 +1,4 @@
-// Bugs that show only when an answer is late.
+// Injected bugs that appear only when a delayed response arrives after a member has restarted.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const coincidenceBugs: readonly PlantedBug[] = [
     {
       name: "lease-answer-of-earlier-life",
       number: 350,
-      does: "a restarted member takes a lease answer to its earlier process for one to its own request",
+      does: "a restarted member accepts a lease response that was meant for its previous process",
       kind: "S",
       ceiling: 500,
     },
@@ -21,7 +21,7 @@ export const coincidenceBugs: readonly PlantedBug[] = [
     {
       name: "read-answer-of-earlier-life",
       number: 351,
-      does: "a forwarded read is named by its context alone, so an answer to an earlier process matches it",
+      does: "a forwarded read is identified only by its context, so a response to a previous process matches it",
       kind: "S",
       ceiling: 500,
     },
@@ -31,7 +31,7 @@ export const coincidenceBugs: readonly PlantedBug[] = [
     {
       name: "refusal-of-earlier-life",
       number: 352,
-      does: "a restarted member takes the refusal of a proposal of its earlier process for that of its own",
+      does: "a restarted member accepts a proposal rejection that was meant for its previous process",
       kind: "S",
       ceiling: 500,
     },

@@ -1,4 +1,4 @@
-// Planted bugs in the meaning of commands. All members make them alike, so only the model can find them.
+// Injected bugs in command semantics. All members make the same error, so only the reference model can detect them.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const commandBugs: readonly PlantedBug[] = [
     {
       name: "increment-drops-lease",
       number: 780,
-      does: "an increment detaches its key from its lease, so the window never ends",
+      does: "an increment detaches its key from its lease, so the counter never expires",
       kind: "S",
       ceiling: 500,
     },

@@ -1,22 +1,22 @@
-// Changes that are no mistakes: the oracles must not object to what merely differs.
+// Controls: harmless changes for which the simulator must report no violation.
 import type { Control } from "../planted-bug.ts";
 
 const REPLICATION = "src/raft/replication.ts";
 
-/** One patch each. */
+/** Creates a control with a single patch. */
 function control(name: string, does: string, ...[file, find, replace]: readonly [string, string, string]): Control {
   return { name, does, patches: [{ file, find, replace }] };
 }
 
-/** The same for the swarm of whole members. */
+/** Creates a control for the `members` system. */
 function memberControl(...change: Parameters<typeof control>): Control {
   return { ...control(...change), system: "members" };
 }
 
 export const controls: readonly Control[] = [
-  { name: "unchanged", does: "the source as it is", patches: [] },
-  { name: "unchanged-join", does: "the source as it is", patches: [], system: "join" },
-  { name: "unchanged-full", does: "the source as it is", patches: [], system: "full" },
+  { name: "unchanged", does: "the unmodified source", patches: [] },
+  { name: "unchanged-join", does: "the unmodified source", patches: [], system: "join" },
+  { name: "unchanged-full", does: "the unmodified source", patches: [], system: "full" },
   control(
     "heartbeat-every-tick",
     "followers get a heartbeat with every tick",
@@ -26,42 +26,42 @@ export const controls: readonly Control[] = [
   ),
   control(
     "smaller-batches",
-    "a message carries half as many entries as it may",
+    "the maximum number of entries per message is halved",
     REPLICATION,
     "entriesMax: config.entriesPerMessageMax,",
     "entriesMax: Math.ceil(config.entriesPerMessageMax / 2),",
   ),
   control(
     "longer-timeouts",
-    "election timeouts are drawn from a wider range",
+    "election timeouts are chosen from a wider range",
     "src/raft/raft.ts",
     "to: 2 * electionTimeoutTicks - 1,",
     "to: 2 * electionTimeoutTicks + 1,",
   ),
   control(
     "every-message-answered",
-    "a leader wants an answer to every message",
+    "a leader requests a response to every message",
     REPLICATION,
     'const expectsResponse = replyWanted || entries.length > 0 || progress.state === "probe";',
     "const expectsResponse = true;",
   ),
   control(
     "probes-without-entries",
-    "a leader that does not know how far a follower agrees sends no entries with its question",
+    "a leader omits the entries from every second probe",
     REPLICATION,
     "return progress.responsive && !progress.inflights.isFull(raft.config);",
     'return progress.responsive && (progress.state !== "probe" || progress.misses % 2 === 0) && !progress.inflights.isFull(raft.config);',
   ),
   control(
     "shorter-lease",
-    "a leader trusts its lease for half as long as it may",
+    "the leader lease is half as long as it could safely be",
     "src/raft/read-index.ts",
     "voteProtectionMs(raft) * (1 - config.clockDriftMax);",
     "(voteProtectionMs(raft) / 2) * (1 - config.clockDriftMax);",
   ),
   control(
     "smaller-chunks",
-    "snapshots travel in chunks of half the size",
+    "the snapshot chunk size is halved",
     REPLICATION,
     "transfer.offset + config.snapshotChunkBytesMax;",
     "transfer.offset + Math.ceil(config.snapshotChunkBytesMax / 2);",
@@ -80,7 +80,7 @@ export const controls: readonly Control[] = [
     "elapsed === config.resendTicks || elapsed === 3 * config.resendTicks",
     "elapsed % config.resendTicks === 0",
   ),
-  { name: "members-unchanged", does: "the source as it is", patches: [], system: "members" },
+  { name: "members-unchanged", does: "the unmodified source", patches: [], system: "members" },
   memberControl(
     "checkpoints-twice-as-often",
     "a leader checkpoints its leases twice as often",
@@ -90,7 +90,7 @@ export const controls: readonly Control[] = [
   ),
   memberControl(
     "mark-seldom-raised",
-    "the mark of what is synced is raised less often",
+    "the WAL's synced mark is advanced less often",
     "src/db/replica/background.ts",
     "const isMarkDue = idle ||",
     "const isMarkDue =",

@@ -1,4 +1,4 @@
-// Planted bugs in the response to disks that hang or are slow. The system `join` hunts them.
+// Injected bugs in the handling of hung or slow disks. They run in the `join` system.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const LOG_LAG = "src/db/replica/disk/log-lag.ts";
@@ -7,7 +7,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "disk-judged-by-finished-writes",
     number: 590,
-    does: "a member times only appends that have ended, so it never notices one that hangs",
+    does: "a member times only completed appends, so it never detects a hung one",
     patches: [
       {
         file: LOG_LAG,
@@ -21,7 +21,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "disk-judged-without-the-majority",
     number: 591,
-    does: "a leader resigns because its disk is slow, although those of the others are as slow",
+    does: "a leader steps down because its disk is slow, although the followers' disks are just as slow",
     patches: [{ file: LOG_LAG, find: " && persistMs >= LATE_FACTOR * timed.commitMs", replace: "" }],
     kind: "L",
     ceiling: 500,

@@ -1,4 +1,4 @@
-// Planted bugs of elections: votes, terms, timers, leadership transfer.
+// Injected bugs in elections: votes, terms, timers and leadership transfer.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const CORE = "src/raft/raft.ts";
@@ -7,7 +7,8 @@ const RECEIVE = "src/raft/receive.ts";
 const INVARIANTS = "src/raft/invariants.ts";
 
 /**
- * Who makes such a mistake has not asserted its opposite either; so the oracles have to notice, not the node itself.
+ * Removes an invariant assertion. Real code with such a bug would lack the assertion too, so the simulator's checkers
+ * must detect the bug without it.
  */
 export function withoutAssertion(find: string): Patch {
   return { file: INVARIANTS, find, replace: "" };
@@ -21,7 +22,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "vote-sent-before-persisted",
     number: 2,
-    does: "a vote leaves the voter before it is durable",
+    does: "a vote is sent before it is durable",
     patches: [
       {
         file: CORE,
@@ -61,7 +62,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "term-not-reloaded",
     number: 5,
-    does: "a restarted node takes the term of its last entry for the current one",
+    does: "a restarted node uses its last entry's term as the current term",
     patches: [
       {
         file: CORE,
@@ -83,7 +84,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "candidate-grants-others",
     number: 16,
-    does: "a candidate or leader that is asked for its vote in the same term gives it once more",
+    does: "a candidate or leader grants a second vote in the same term",
     patches: [
       {
         file: VOTES,
@@ -135,7 +136,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "old-acknowledgement-counted",
     number: 19,
-    does: "a leader believes an acknowledgement of an earlier term",
+    does: "a leader accepts an AppendEntries response from an earlier term",
     patches: [
       {
         file: RECEIVE,
@@ -149,7 +150,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "old-heartbeat-resets-timer",
     number: 20,
-    does: "a heartbeat of an earlier term restarts the election timer, and is not answered",
+    does: "a heartbeat from an earlier term resets the election timer, and gets no response",
     patches: [
       {
         file: RECEIVE,
@@ -169,7 +170,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "repeated-request-refused",
     number: 21,
-    does: "a voter that is asked again by the candidate it voted for refuses",
+    does: "a voter rejects a repeated RequestVote from the candidate that it voted for",
     patches: [{ file: VOTES, find: " || voting.votedFor === message.from;", replace: ";" }],
     kind: "L",
     ceiling: 500,
@@ -177,7 +178,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "older-terms-dropped-silently",
     number: 68,
-    does: "whoever speaks in an earlier term gets no answer, and so never learns of the later one",
+    does: "a message from an earlier term gets no response, so its sender never learns the current term",
     patches: [
       {
         file: RECEIVE,
@@ -192,7 +193,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "no-check-quorum",
     number: 70,
-    does: "a leader that hears of nobody goes on leading",
+    does: "a leader does not step down when it loses contact with the quorum",
     patches: [
       {
         file: "src/raft/timers.ts",
@@ -206,7 +207,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "candidate-disturbs-leader",
     number: 70,
-    does: "nodes that hear a leader answer other candidates all the same, so a partially connected one keeps deposing it",
+    does: "nodes with an active leader still grant votes, so a partially connected node keeps deposing the leader",
     patches: [
       { file: VOTES, find: "  if (isHeld) return;\n", replace: "" },
       {
@@ -226,7 +227,7 @@ export const electionBugs: readonly PlantedBug[] = [
   {
     name: "proposals-during-transfer",
     number: 71,
-    does: "a leader takes proposals while it hands over, so the target is never up to date",
+    does: "a leader accepts proposals during a leadership transfer, so the target never catches up",
     patches: [
       {
         file: "src/raft/handlers/client-messages.ts",

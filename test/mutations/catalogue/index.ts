@@ -1,10 +1,10 @@
-// The catalogue of planted bugs, in the order of their numbers, and the controls.
+// The catalogue of injected bugs, sorted by number, and the controls.
 //
-// Unused numbers, whose bugs have no observable effect:
-//   43   what a client of a lock must check itself: that recipe lives above the members, and `npm run torture` judges it
-//   103  the end of a write counts for what has replaced it: only a leader looks at how far its own log is durable, it leads only after the write
-//        of its vote, and writes end in order
-//   214  removed rows are read until the next commit: every reader skips them by the index
+// These numbers are unused, because their bugs have no observable effect:
+// - 43: a lock client omits its own checks. The lock recipe runs outside the members, and `npm run torture` tests it.
+// - 103: a completed write marks the entries that replaced it as durable. Only a leader uses its own durable index, a
+//   node leads only after its vote is written, and writes complete in order.
+// - 214: deleted rows remain readable until the next commit. Every reader uses the index, which skips them.
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
 import { blindBugs } from "./blind.ts";
 import { blindRequestBugs } from "./blind-requests.ts";
@@ -70,5 +70,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...promiseBugs,
 ].sort((one, other) => one.number - other.number);
 
-/** Whom faults and oracles may be tuned on. */
+/** The bugs that may be used to tune fault injection and checkers. The others are held out for evaluation. */
 export const openBugs: readonly PlantedBug[] = plantedBugs.filter((bug) => !isHeldBack(bug));

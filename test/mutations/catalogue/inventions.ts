@@ -1,4 +1,4 @@
-// Planted bugs of our own invention, of all parts of the core.
+// Injected bugs that we devised ourselves, covering all parts of the Raft core.
 import type { PlantedBug } from "../planted-bug.ts";
 import { withoutAssertion } from "./elections.ts";
 
@@ -6,7 +6,7 @@ const APPEND = "src/raft/handlers/append-entries-messages.ts";
 const INSTALL = "src/raft/handlers/install-snapshot-messages.ts";
 const VOTES = "src/raft/handlers/election-messages.ts";
 
-/** One patch each: the common case here. */
+/** Creates a bug with a single patch. */
 function invention(
   bug: Pick<PlantedBug, "name" | "number" | "does" | "kind" | "ceiling">,
   ...[file, find, replace]: readonly [string, string, string]
@@ -19,7 +19,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "position-checked-by-length",
       number: 101,
-      does: "a follower connects entries to its log without comparing the term before them",
+      does: "a follower appends entries without checking prevLogTerm",
       kind: "S",
       ceiling: 300,
     },
@@ -43,7 +43,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "sent-taken-for-stored",
       number: 104,
-      does: "a leader takes an acknowledgement for one of all that it has sent",
+      does: "a leader treats an acknowledgement as covering every entry that it has sent",
       kind: "S",
       ceiling: 100,
     },
@@ -55,7 +55,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "early-round-confirms-read",
       number: 105,
-      does: "a read is confirmed by a round that began before it was asked for",
+      does: "a read is confirmed by a heartbeat round that started before the read was requested",
       kind: "S",
       ceiling: 300,
     },
@@ -78,7 +78,7 @@ export const inventedBugs: readonly PlantedBug[] = [
   {
     name: "pre-votes-count-as-votes",
     number: 107,
-    does: "a candidate counts the answers to its pre-election as votes",
+    does: "a candidate counts pre-vote responses as votes",
     patches: [
       {
         file: VOTES,
@@ -97,7 +97,7 @@ export const inventedBugs: readonly PlantedBug[] = [
   {
     name: "votes-not-cleared",
     number: 108,
-    does: "a candidate begins with the answers to its pre-election",
+    does: "a candidate starts its election without clearing the pre-votes",
     patches: [
       {
         file: "src/raft/roles.ts",
@@ -115,7 +115,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "loyalty-forgotten-in-crash",
       number: 109,
-      does: "a restarted node votes at once, though it may have promised a leader its loyalty",
+      does: "a restarted node votes immediately, although a leader's lease may still rely on it not voting",
       kind: "S",
       ceiling: 1000,
     },
@@ -127,7 +127,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "chunks-of-two-snapshots",
       number: 110,
-      does: "a follower puts chunks of different snapshots together",
+      does: "a follower combines chunks from different snapshots",
       kind: "S",
       ceiling: 500,
     },
@@ -163,7 +163,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "joint-left-before-commit",
       number: 113,
-      does: "a joint configuration is left as soon as anything is committed after it was begun",
+      does: "a leader leaves a joint configuration at the next commit, before the configuration is committed",
       kind: "S",
       ceiling: 500,
     },
@@ -187,7 +187,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "no-op-missing",
       number: 115,
-      does: "a new leader waits for a proposal before it commits what earlier terms left, and before it serves reads",
+      does: "a new leader appends no no-op entry, so earlier entries and reads wait for the next proposal",
       kind: "L",
       ceiling: 500,
     },
@@ -199,7 +199,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "unresponsive-for-ever",
       number: 116,
-      does: "a follower that was silent for long never gets entries again, though it answers",
+      does: "a follower marked as unresponsive never receives entries again, even after it responds",
       kind: "L",
       ceiling: 300,
     },
@@ -211,7 +211,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "transfer-never-given-up",
       number: 117,
-      does: "a leader whose transfer failed refuses proposals for ever",
+      does: "a leader rejects proposals forever after a failed leadership transfer",
       kind: "L",
       ceiling: 500,
     },
@@ -241,7 +241,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "own-vote-free-of-promises",
       number: 120,
-      does: "a node campaigns when asked to, though it stands by a leader",
+      does: "a node starts an election on request, although it has recently heard from a leader",
       kind: "S",
       ceiling: 1000,
     },
@@ -253,7 +253,7 @@ export const inventedBugs: readonly PlantedBug[] = [
     {
       name: "backtracking-too-far",
       number: 121,
-      does: "after a refusal a leader takes the follower's word for how far both agree",
+      does: "a leader advances matchIndex from the hint in an AppendEntries rejection",
       kind: "S",
       ceiling: 500,
     },

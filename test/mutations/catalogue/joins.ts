@@ -1,4 +1,4 @@
-// Planted bugs of --initial-cluster-state=auto. The system `join` hunts them.
+// Injected bugs in --initial-cluster-state=auto. They run in the `join` system.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const DECISION = "src/db/join/decision.ts";
@@ -10,7 +10,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "ids-derived-from-urls",
     number: 500,
-    does: "an empty directory derives its id from its flags, so it takes the id of its lost predecessor",
+    does: "an empty member derives its ID from its flags, so it reuses the ID of its lost predecessor",
     patches: [
       {
         file: "src/server/start/auto-start.ts",
@@ -24,7 +24,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "unpublished-voter-id-handed-out",
     number: 501,
-    does: "the leader hands out the id of a voter that has never published itself",
+    does: "the leader gives a joining member the ID of a voter that has never published its attributes",
     patches: [{ file: ADMISSION, find: " && !voters.includes(id);", replace: ";" }],
     kind: "S",
     ceiling: 500,
@@ -32,7 +32,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "seeds-not-confirmed",
     number: 502,
-    does: "a seed begins without the round in which the others confirm the ids",
+    does: "an initial member bootstraps without waiting for the others to confirm the member IDs",
     patches: [{ file: DECISION, find: "if (unconfirmed.length > 0)", replace: "if (false)" }],
     kind: "S",
     ceiling: 2000,
@@ -40,7 +40,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "silence-counts-as-empty",
     number: 503,
-    does: "a seed begins a cluster without the peers that don't answer",
+    does: "an initial member bootstraps a cluster without the peers that do not respond",
     patches: [{ file: DECISION, find: "if (silent.length > 0)", replace: "if (false)" }],
     kind: "S",
     ceiling: 100,
@@ -48,7 +48,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "no-announcements",
     number: 504,
-    does: "a newcomer ignores the members that announce themselves",
+    does: "a joining member ignores announcements from existing members",
     patches: [
       { file: "src/db/join/newcomer.ts", find: "if (isNew && this.known.length < PEERS_MAX)", replace: "if (false)" },
     ],
@@ -58,7 +58,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "id-handed-out-before-its-name",
     number: 505,
-    does: "the leader hands out an id as soon as it is added, without a name",
+    does: "the leader gives a joining member its ID as soon as the ID is added, before its name is recorded",
     patches: [
       { file: ADMISSION, find: 'isLearner, by: "cluster" } }', replace: 'isLearner, by: "cluster" }, admits: newId }' },
     ],
@@ -68,7 +68,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "removal-without-replaces",
     number: 506,
-    does: "the leader removes whichever id has the newcomer's URL, so a late request removes its successor",
+    does: "the leader removes any member with the joining member's URL, so a late request removes its successor",
     patches: [{ file: ADMISSION, find: "if (id !== request.replaces)", replace: "if (false)" }],
     kind: "S",
     ceiling: 1000,
@@ -84,7 +84,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "admission-without-quorum",
     number: 508,
-    does: "the leader begins an admission without confirming its quorum",
+    does: "the leader starts to admit a member without confirming its quorum",
     patches: [{ file: ADMIT, find: "await member.linearize();", replace: "" }],
     kind: "S",
     ceiling: 10_000,
@@ -92,7 +92,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "removal-waits-for-version",
     number: 509,
-    does: "removing waits for the cluster version, which the lost member holds back",
+    does: "a member removal waits for a cluster version upgrade, which the lost member blocks",
     patches: [
       {
         file: ADMISSION,
@@ -106,7 +106,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "seed-begins-alone",
     number: 510,
-    does: "a late seed takes the cluster's id, but begins as its only member",
+    does: "a late initial member adopts the cluster's ID, but bootstraps as its only member",
     patches: [
       {
         file: DECISION,
@@ -143,7 +143,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "unlisted-seed-not-notified",
     number: 513,
-    does: "members don't announce themselves to a seed whose former id was removed",
+    does: "members don't announce themselves to an initial member whose former ID was removed",
     patches: [{ file: ANNOUNCER, find: "[...known, ...seeds.filter((seed) => seed.name !== name)]", replace: "known" }],
     kind: "S",
     ceiling: 5000,
@@ -151,7 +151,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "announcements-wait-for-the-timeout",
     number: 514,
-    does: "a member announces itself to a vanished seed only when their connection has timed out",
+    does: "a member announces itself to a vanished initial member only after their connection times out",
     patches: [{ file: ANNOUNCER, find: "const SILENT_MS = 1500;", replace: "const SILENT_MS = 60_000;" }],
     kind: "S",
     ceiling: 1000,
@@ -159,7 +159,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "removed-learner-keeps-its-leader",
     number: 515,
-    does: "a member that is removed while it catches up keeps its leader, and never believes the report of its removal",
+    does: "a member that is removed during catch-up still assumes it has a leader, and ignores its removal",
     patches: [
       { file: "src/db/member/start-member.ts", find: "!hasLeader(parts)", replace: "replica.leader === undefined" },
     ],
@@ -169,10 +169,10 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
   {
     name: "silent-newcomer-promoted",
     number: 516,
-    does: "a leader that had committed nothing at its last tick gives a vote to a newcomer that has never answered",
+    does: "a leader with nothing committed at its last tick promotes a joining member that has never responded",
     patches: [{ file: "src/db/replica/cluster/leader-membership.ts", find: "match > 0 && ", replace: "" }],
     kind: "L",
-    // It survives this: the request must arrive before the first commit.
+    // The bug survives this many seeds, because the join request must arrive before the first commit.
     ceiling: 300,
   },
 ];

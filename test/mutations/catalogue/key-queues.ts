@@ -29,7 +29,7 @@ export const keyQueueBugs: readonly PlantedBug[] = [
     system: "full",
     kind: "L",
     ceiling: 100,
-    does: "a call that was cancelled in its key's queue gets a turn that never ends",
+    does: "a cancelled call stays in its key's queue, and blocks the queue forever",
     patches: [{ file, find: "queue.remove(waiter);", replace: "if (hasTurn) queue.remove(waiter);" }],
   },
 ];

@@ -1,4 +1,4 @@
-// Planted bugs of leases.
+// Injected bugs in lease expiry, renewal and checkpoints.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "old-leader-revokes",
       number: 40,
-      does: "a leader that was replaced has its successor revoke the leases that have expired by its own clock",
+      does: "a deposed leader forwards revocations of the leases that expired by its own clock to the new leader",
       kind: "S",
       ceiling: 500,
     },
@@ -21,7 +21,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "expiry-dropped-when-refused",
       number: 41,
-      does: "an expired lease whose revocation the log refuses is forgotten",
+      does: "an expired lease is never revoked if the first attempt to append its revocation is rejected",
       kind: "L",
       ceiling: 300,
     },
@@ -45,7 +45,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "keep-alive-forgotten",
       number: 215,
-      does: "a keep-alive is answered and forgotten",
+      does: "a keep-alive is acknowledged, but does not renew the lease",
       kind: "S",
       ceiling: 100,
     },
@@ -59,7 +59,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "key-returned-to-lease",
       number: 222,
-      does: "a restart gives keys back to leases that they had left",
+      does: "a restart reattaches keys to leases from which they were detached",
       kind: "S",
       ceiling: 300,
     },
@@ -73,7 +73,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "checkpoint-not-taken-back",
       number: 230,
-      does: "a lease is kept alive, but the next leader knows only what was left of it before",
+      does: "a renewal does not reset the lease's checkpoint, so the next leader uses the old remaining TTL",
       kind: "S",
       ceiling: 300,
     },
@@ -83,7 +83,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "grace-doubled",
       number: 250,
-      does: "a new leader gives the leases twice the grace",
+      does: "a new leader doubles the leases' grace period",
       kind: "L",
       ceiling: 100,
     },
@@ -93,7 +93,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "checkpoint-ignored",
       number: 251,
-      does: "a new leader gives a lease its whole TTL, whatever its checkpoint left",
+      does: "a new leader ignores a lease's checkpoint and restores its full TTL",
       kind: "L",
       ceiling: 100,
     },
@@ -155,7 +155,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     {
       name: "renewal-never-retried",
       number: 256,
-      does: "a renewal is lost with its message, unless the leader changes",
+      does: "a lost renewal message is not resent unless the leader changes",
       kind: "L",
       ceiling: 500,
     },

@@ -1,4 +1,4 @@
-// Planted bugs of the write-ahead log.
+// Injected bugs in the write-ahead log.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "log-cut-off-at-damage",
       number: 63,
-      does: "a log that is damaged in the middle is cut off there, and its member carries on",
+      does: "a log that is corrupt in the middle is truncated there, and the member keeps running",
       kind: "D",
       ceiling: 500,
     },
@@ -69,7 +69,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "entries-after-hard-state",
       number: 67,
-      does: "the commit index reaches the disk before the entries that it speaks of",
+      does: "the commit index reaches the disk before the entries that it covers",
       kind: "D",
       ceiling: 500,
     },
@@ -88,7 +88,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "joiner-forgets-the-voters",
       number: 238,
-      does: "a member that joined later makes a snapshot from before its addition, which says that there are no voters",
+      does: "a member that joined later takes a snapshot at an index before its addition, which lists no voters",
       kind: "S",
       ceiling: 500,
     },
@@ -116,7 +116,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "segments-removed-too-early",
       number: 229,
-      does: "segments are removed when a snapshot is about to stand for them, not when it does",
+      does: "segments are deleted before the snapshot that replaces them is durable",
       kind: "D",
       ceiling: 500,
     },
@@ -126,7 +126,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "vote-waits-for-next-record",
       number: 233,
-      does: "a vote in a term that is known already waits for the next record, like a commit index",
+      does: "a vote without a term change is not written until the next record, like a commit index",
       kind: "D",
       ceiling: 1000,
     },
@@ -140,7 +140,7 @@ export const logBugs: readonly PlantedBug[] = [
     {
       name: "mark-ahead-of-syncs",
       number: 236,
-      does: "the mark of what is synced speaks of a record that is being written",
+      does: "the synced mark covers a record that is still being written",
       kind: "D",
       ceiling: 200,
     },

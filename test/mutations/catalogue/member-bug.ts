@@ -1,7 +1,7 @@
-// A bug that the swarm of whole members hunts.
+// A helper for defining injected bugs that run in the simulator's `members` system.
 import type { PlantedBug } from "../planted-bug.ts";
 
-/** `changes`: file under src/, text, and what replaces it. */
+/** Creates a bug. Each change consists of a file under src/, the text to find, and its replacement. */
 export function memberBug(
   bug: Pick<PlantedBug, "name" | "number" | "does" | "kind" | "ceiling">,
   ...changes: readonly (readonly [string, string, string])[]

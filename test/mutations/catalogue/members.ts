@@ -1,5 +1,5 @@
-// Planted bugs of a whole member: proposals and their outcomes, reads, applying, stores from the leader, its place in
-// the log.
+// Injected bugs in a complete database member: proposals and their outcomes, reads, applying entries, snapshot
+// transfer, and tracking of the applied index.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -8,7 +8,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "member-reads-before-applied",
       number: 39,
-      does: "a member serves a read before it has applied what the leader confirmed",
+      does: "a member serves a read before it has applied the read index",
       kind: "S",
       ceiling: 100,
     },
@@ -22,7 +22,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "forwarded-batch-taken-twice",
       number: 60,
-      does: "a leader takes a batch of forwarded proposals that comes twice",
+      does: "a leader appends a duplicated batch of forwarded proposals twice",
       kind: "S",
       ceiling: 200,
     },
@@ -32,7 +32,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "given-to-a-leader-yet-withdrawn",
       number: 74,
-      does: "a client is told that a write was withdrawn, though a leader has it",
+      does: "a client is told that a write was withdrawn, although it was already sent to a leader",
       kind: "S",
       ceiling: 100,
     },
@@ -42,7 +42,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "proposed-again-to-new-leader",
       number: 200,
-      does: "a member proposes again whenever the leader changes, not knowing what became of the proposal",
+      does: "a member resends a proposal with an unknown outcome whenever the leader changes",
       kind: "S",
       ceiling: 200,
     },
@@ -56,7 +56,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "proposals-kept-over-snapshot",
       number: 201,
-      does: "proposals are kept over a snapshot, and proposed again",
+      does: "pending proposals survive a snapshot installation, and are proposed again",
       kind: "S",
       ceiling: 300,
     },
@@ -90,7 +90,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "log-forgets-what-engine-lacks",
       number: 206,
-      does: "the log forgets what the engine has not made durable",
+      does: "the log is compacted beyond the storage engine's durable index",
       kind: "D",
       ceiling: 200,
     },
@@ -104,7 +104,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "found-taken-for-durable",
       number: 207,
-      does: "what a member finds when it opens its engine is taken for durable",
+      does: "the state that the storage engine contains at startup is assumed to be durable",
       kind: "D",
       ceiling: 300,
     },
@@ -118,7 +118,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "complete-taken-for-durable",
       number: 209,
-      does: "a store from the leader is said to be durable when it is only complete",
+      does: "a snapshot from the leader is reported as durable before it is flushed",
       kind: "D",
       ceiling: 200,
     },
@@ -132,7 +132,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "engine-of-ticket-dropped",
       number: 210,
-      does: "an engine is dropped while the snapshot that names it is being made durable",
+      does: "a received store is discarded while the snapshot that refers to it is being persisted",
       kind: "D",
       ceiling: 200,
     },
@@ -146,7 +146,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "members-of-older-snapshot",
       number: 216,
-      does: "a member takes the members for those of its log's snapshot, though its store is ahead of that",
+      does: "a member uses the membership of its log's snapshot, although its store has a newer one",
       kind: "S",
       ceiling: 200,
     },
@@ -156,7 +156,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "old-refusal-believed",
       number: 220,
-      does: "a refusal that comes late is taken for one of the proposal's latest journey",
+      does: "a delayed rejection of an earlier attempt is applied to the proposal's latest attempt",
       kind: "S",
       ceiling: 1000,
     },
@@ -184,7 +184,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "proposals-of-earlier-life-claimed",
       number: 226,
-      does: "a restarted member takes its earlier proposals in the log for those that it has made since",
+      does: "a restarted member mistakes its previous process's log entries for its new proposals",
       kind: "S",
       ceiling: 300,
     },
@@ -198,7 +198,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "store-ahead-of-itself",
       number: 227,
-      does: "a store says that it has applied everything that is committed",
+      does: "a store records the commit index as its applied index",
       kind: "D",
       ceiling: 200,
     },
@@ -208,7 +208,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "read-joins-round-underway",
       number: 228,
-      does: "a read joins a round of messages that has begun before it was asked for",
+      does: "a read joins a ReadIndex round that started before the read was requested",
       kind: "S",
       ceiling: 300,
     },
@@ -242,7 +242,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "proposed-again-in-its-term",
       number: 239,
-      does: "what the leader of a term was given is given to it again when its first entry is applied",
+      does: "proposals sent to a term's leader are resent when that term's first entry is applied",
       kind: "S",
       ceiling: 100,
     },
@@ -252,7 +252,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "first-members-written-once",
       number: 240,
-      does: "a new leader whose log is full never names the first members, and refuses every change of the members",
+      does: "a new leader with a full log never records the initial members, and rejects all membership changes",
       kind: "S",
       ceiling: 2000,
     },
@@ -280,7 +280,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "revoked-permission-remembered",
       number: 242,
-      does: "what a user may do is remembered when its permissions change",
+      does: "cached permissions are not invalidated when a user's permissions change",
       kind: "S",
       ceiling: 200,
     },
@@ -290,7 +290,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "lease-denied-by-replaced-leader",
       number: 243,
-      does: "a leader that was wrongly taken for dead denies a lease that its successor has granted",
+      does: "a leader that was wrongly presumed dead reports a lease granted by its successor as not found",
       kind: "S",
       ceiling: 1000,
     },

@@ -1,4 +1,4 @@
-// Planted bugs of membership changes: when they begin, when they hold, who counts.
+// Injected bugs in membership changes: when a change may start, when it takes effect, and who counts toward a quorum.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const APPEND = "src/raft/handlers/append-entries-messages.ts";
@@ -27,7 +27,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "two-changes-in-flight",
     number: 23,
-    does: "a leader begins a change of the membership while another is not committed",
+    does: "a leader starts a membership change while another is uncommitted",
     patches: [
       {
         file: CLIENT,
@@ -41,7 +41,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "configuration-used-on-commit",
     number: 24,
-    does: "a follower uses a new membership when it is committed, not from when it stands in the log",
+    does: "a follower uses a new membership when it is committed instead of when it is appended",
     patches: [
       {
         file: APPEND,
@@ -81,7 +81,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "learner-counted-in-quorum",
     number: 27,
-    does: "learners count for commitment and reads",
+    does: "learners count toward the quorum for commits and reads",
     patches: [
       {
         file: QUORUM,
@@ -95,7 +95,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "restarted-learner-votes",
     number: 27,
-    does: "a node that restarts from a snapshot takes its learners for voters",
+    does: "a node that restarts from a snapshot treats learners as voters",
     patches: [
       {
         file: "src/raft/raft.ts",
@@ -110,7 +110,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "promoted-learner-refuses-vote",
     number: 28,
-    does: "a learner that has been promoted, and has not been told, refuses to vote",
+    does: "a promoted learner does not vote until it learns of its promotion",
     patches: [
       {
         file: VOTES,
@@ -143,7 +143,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "joint-commit-by-new-half",
     number: 30,
-    does: "in a joint configuration a majority of the new voters commits",
+    does: "in a joint configuration, a majority of only the new voters can commit",
     patches: [
       {
         file: QUORUM,
@@ -157,7 +157,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "joint-election-by-union",
     number: 30,
-    does: "in a joint configuration a majority of old and new voters together elects",
+    does: "in a joint configuration, a majority of the union of old and new voters can elect a leader",
     patches: [
       {
         file: QUORUM,
@@ -187,7 +187,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "removed-leader-stays",
     number: 31,
-    does: "a leader whose removal is committed goes on leading",
+    does: "a leader does not step down after its removal is committed",
     patches: [
       {
         file: COMMIT,

@@ -1,4 +1,4 @@
-// Planted bugs in the promises of the client's recipes, and in the clock on which keys expire.
+// Injected bugs in the client's list, update and TTL guarantees, and in the cluster clock that expires keys.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const PAGES = "src/client/recipes/read-prefix.ts";
@@ -29,7 +29,7 @@ export const promiseBugs: readonly PlantedBug[] = [
     find: "return Math.ceil(Number(ttlSeconds));",
     replace: "return Math.max(1, Math.round(Number(ttlSeconds)));",
   }),
-  bug(744, "clock-jump-not-noted", "a member takes an earlier jump of its wall clock for downtime", {
+  bug(744, "clock-jump-not-noted", "a member mistakes an earlier wall clock jump for downtime", {
     file: NOTE,
     find: "lagMs >= LAG_MS.min && ",
     replace: "",

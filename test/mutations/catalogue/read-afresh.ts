@@ -1,5 +1,5 @@
-// Planted bugs that were devised from src/raft alone, without this catalogue. Of some sixty, these are the ones that
-// were new.
+// Injected bugs that were devised by reading only src/raft, without this catalogue. Of about sixty such bugs, these
+// were not in the catalogue yet.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const MEMBERSHIP = "src/raft/membership.ts";
@@ -8,7 +8,7 @@ export const bugsReadAfresh: readonly PlantedBug[] = [
   {
     name: "loyalty-to-a-known-leader",
     number: 131,
-    does: "votes are refused only while a leader is known and the election timer is young, so a restart forgets the promise",
+    does: "votes are rejected only while a recent leader is known, so a restart loses the leader's protection",
     patches: [
       {
         file: "src/raft/election.ts",
@@ -66,7 +66,7 @@ export const bugsReadAfresh: readonly PlantedBug[] = [
   {
     name: "chunk-of-the-newest-snapshot",
     number: 135,
-    does: "when a newer snapshot is taken, the rest of the bytes on their way to a follower comes from that one",
+    does: "when a newer snapshot is taken, an ongoing transfer continues with chunks of the new snapshot",
     patches: [
       {
         file: "src/raft/replication.ts",
@@ -80,7 +80,7 @@ export const bugsReadAfresh: readonly PlantedBug[] = [
   {
     name: "durable-as-far-as-handed-out",
     number: 136,
-    does: "the end of one write is taken for the end of all that are under way",
+    does: "the completion of one write marks all writes in flight as durable",
     patches: [
       {
         file: "src/raft/raft-node.ts",

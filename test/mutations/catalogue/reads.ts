@@ -1,4 +1,4 @@
-// Planted bugs of linearizable reads: read rounds and leader leases.
+// Injected bugs in linearizable reads: ReadIndex rounds and leader leases.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const READS = "src/raft/read-index.ts";
@@ -22,7 +22,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "read-without-round",
     number: 35,
-    does: "a leader serves reads without asking anybody whether it still leads",
+    does: "a leader serves reads without confirming its leadership with a quorum",
     patches: [
       { file: READS, find: "const confirmed = hasLease(raft)\n", replace: "const confirmed = leader !== undefined\n" },
     ],
@@ -32,7 +32,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "lease-kept-after-timeout-now",
     number: 37,
-    does: "a leader that gave up a transfer trusts its lease again, though its TimeoutNow may still arrive",
+    does: "a leader that aborted a transfer trusts its lease again, though its TimeoutNow may still arrive",
     patches: [{ file: "src/raft/transfer.ts", find: "  leader.leaseForfeited = true;\n", replace: "" }],
     kind: "S",
     ceiling: 3000,
@@ -40,7 +40,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "lease-kept-during-transfer",
     number: 37,
-    does: "a leader trusts its lease while it hands over, and afterwards",
+    does: "a leader trusts its lease during and after a leadership transfer",
     patches: [
       { file: "src/raft/transfer.ts", find: "  leader.leaseForfeited = true;\n", replace: "" },
       {
@@ -55,7 +55,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "lease-from-arrival-of-answer",
     number: 38,
-    does: "a lease counts from when an answer arrived, not from when its question was sent",
+    does: "the leader lease starts when a response arrives instead of when the request was sent",
     patches: [
       {
         file: "src/raft/handlers/append-entries-messages.ts",
@@ -69,7 +69,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "lease-by-ticks",
     number: 38,
-    does: "a lease is judged by counted ticks, so a paused process trusts it too long",
+    does: "the leader lease is measured in ticks, so a paused process trusts it for too long",
     patches: [
       {
         file: READS,
@@ -88,7 +88,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: "lease-ignores-drift",
     number: 38,
-    does: "a lease is as long as the followers' protection, whatever the clocks' drift",
+    does: "the leader lease is not shortened to allow for clock drift",
     patches: [{ file: READS, find: " * (1 - config.clockDriftMax);", replace: ";" }],
     kind: "S",
     ceiling: 500,

@@ -1,4 +1,4 @@
-// Planted bugs of the repairs under --initial-cluster-state=auto, and of the rules that keep clusters apart.
+// Injected bugs in automatic repair under --initial-cluster-state=auto, and in the checks that keep clusters separate.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const NEWCOMER = "src/db/join/newcomer.ts";
@@ -8,7 +8,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "newcomer-not-called-back",
     kind: "S",
-    does: "the leader admits a process that can't be called at the URL that it claims",
+    does: "the leader admits a process that is not reachable at its advertised URL",
     patches: [
       {
         file: "src/db/join/admission.ts",
@@ -20,13 +20,13 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "announcement-for-any-name",
     kind: "S",
-    does: "a newcomer believes an announcement that means another name or token",
+    does: "a joining member accepts an announcement for a different member name or cluster token",
     patches: [{ file: NEWCOMER, find: "if (to === name && isOwnCluster)", replace: "if (true)" }],
   },
   {
     name: "moved-directory-restarts",
     kind: "S",
-    does: "a directory at a new address restarts like any other",
+    does: "a data directory that was moved to a new address is treated as an ordinary restart",
     patches: [
       {
         file: "src/server/start/open-data.ts",
@@ -56,7 +56,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "rival-ignored",
     kind: "S",
-    does: "a member stays ready beside a larger cluster that lists it",
+    does: "a member stays ready although a larger cluster also lists it as a member",
     patches: [
       { file: "src/db/join/rival.ts", find: "return runningVoters > self.runningVoters;", replace: "return false;" },
     ],
@@ -64,7 +64,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "rolled-back-member-not-notified",
     kind: "L",
-    does: "the leader leaves a member alone that has lost acknowledged entries",
+    does: "the leader does not repair a member that has lost acknowledged entries",
     patches: [{ file: REPAIR, find: "if (lost !== undefined)", replace: "if (false)" }],
   },
   {
@@ -76,7 +76,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "move-id-not-stored",
     kind: "L",
-    does: "a moved member draws another random id at each start, so it misses the epoch that counted it",
+    does: "a moved member generates a new random ID at each startup, so it misses the epoch that included it",
     patches: [
       {
         file: "src/server/start/moved.ts",
@@ -88,7 +88,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "fork-forgotten-at-restart",
     kind: "S",
-    does: "a member whose log has forked starts like any other",
+    does: "a member whose log has diverged starts normally after a restart",
     patches: [{ file: "src/db/member/start-member.ts", find: "storage.markForked()", replace: "undefined" }],
   },
   {
@@ -102,19 +102,19 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   {
     name: "former-log-refused",
     kind: "L",
-    does: "the log of a member's former id stops it for good",
+    does: "a log that belongs to a member's former ID permanently prevents it from starting",
     patches: [{ file: "src/server/start/open-data.ts", find: "return isFormer", replace: "return false" }],
   },
   {
     name: "corrupt-member-stays-beyond-budget",
     kind: "L",
-    does: "a corrupt member that must wait keeps its id, and so its alarm",
+    does: "a corrupt member that has exhausted its repair budget keeps its ID, so its alarm stays active",
     patches: [{ file: "src/db/member/find-cluster.ts", find: "if (mustLeave)", replace: "if (false)" }],
   },
   {
     name: "restart-admits-removed-member",
     kind: "S",
-    does: "a voter that restarts counts as gone, so a removed member joins",
+    does: "a restarting voter is counted as lost, so a removed member is allowed to join",
     patches: [
       {
         file: "src/db/join/repair.ts",

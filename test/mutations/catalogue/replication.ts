@@ -1,4 +1,4 @@
-// Planted bugs of the log: replication, commitment, what is durable.
+// Injected bugs in log replication, commitment and durability.
 import type { PlantedBug } from "../planted-bug.ts";
 import { withoutAssertion } from "./elections.ts";
 
@@ -38,7 +38,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   {
     name: "commits-unverified-entries",
     number: 8,
-    does: "a follower takes over leaderCommit as far as its own log goes, verified or not",
+    does: "a follower commits up to leaderCommit, including entries that the leader has not verified",
     patches: [
       {
         file: APPEND,
@@ -52,7 +52,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   {
     name: "oversized-entry-dropped",
     number: 10,
-    does: "a follower skips what is larger than a batch may be, and acknowledges it",
+    does: "a follower drops an entry that exceeds the message size limit, but acknowledges it",
     patches: [
       {
         file: APPEND,
@@ -103,7 +103,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   {
     name: "leader-counts-unsynced-self",
     number: 13,
-    does: "a leader counts its own log as far as it goes, not as far as it is durable",
+    does: "a leader counts its own last index toward the quorum instead of its durable index",
     patches: [
       {
         file: COMMIT,
@@ -117,7 +117,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   {
     name: "match-index-goes-back",
     number: 14,
-    does: "an old acknowledgement takes matchIndex back",
+    does: "a stale acknowledgement decreases matchIndex",
     patches: [
       { file: "src/raft/progress.ts", find: "  if (index <= progress.matchIndex) return false;\n", replace: "" },
     ],
@@ -127,7 +127,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   {
     name: "commit-index-goes-back",
     number: 15,
-    does: "a follower takes over a smaller leaderCommit from an old message",
+    does: "a follower lowers its commit index to the leaderCommit of a stale message",
     patches: [
       { file: COMMIT, find: "Math.max(stateMachine.commitIndex, index)", replace: "index" },
       {

@@ -1,4 +1,4 @@
-// Planted bugs of the shell around the core: its disk, its state machine, its clients' sessions.
+// Injected bugs in the code that hosts the Raft core: storage, the state machine and client sessions.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const MACHINE = "src/lab/simulator/machine/machine.ts";
@@ -12,7 +12,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "promises-sent-before-sync",
     number: 2,
-    does: "the shell sends everything at once, without waiting for the disk",
+    does: "all messages are sent immediately, without waiting for the disk sync",
     patches: [
       {
         file: PIPELINE,
@@ -32,7 +32,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "vote-saved-after-term",
     number: 3,
-    does: "a vote reaches the disk with the write after the one that saves its term",
+    does: "a vote is persisted one write later than its term",
     patches: [
       { file: LOG, find: "  #nonce = 0;\n", replace: '  #nonce = 0;\n  #late: Batch["hardState"];\n' },
       {
@@ -78,7 +78,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "sessions-not-in-snapshot",
     number: 49,
-    does: "a snapshot leaves out what clients were answered, so that a retry is applied twice",
+    does: "a snapshot omits the client sessions, so a retry is applied twice",
     patches: [{ file: STORE, find: 'sessions.sort().join("\\n")', replace: '""' }],
     kind: "S",
     ceiling: 300,
@@ -100,7 +100,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "torn-tail-kept",
     number: 62,
-    does: "a restart leaves the torn end of the log where it is, and writes on behind it",
+    does: "recovery keeps the torn tail of the log, and appends after it",
     patches: [
       {
         file: RECOVERY,
@@ -120,7 +120,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "sync-error-ignored",
     number: 64,
-    does: "the shell carries on when a sync fails",
+    does: "a node keeps running after a failed sync",
     patches: [
       {
         file: LOG,
@@ -134,7 +134,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "directory-not-synced",
     number: 65,
-    does: "a new segment takes its name without a sync of the directory",
+    does: "a new segment is renamed without a directory sync",
     patches: [
       {
         file: WAL,
@@ -177,7 +177,7 @@ export const shellBugs: readonly PlantedBug[] = [
   {
     name: "replaced-log-not-synced",
     number: 124,
-    does: "a new segment takes its name before its bytes are durable",
+    does: "a new segment is renamed before its content is durable",
     patches: [
       {
         file: WAL,

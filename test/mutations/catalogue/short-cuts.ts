@@ -1,5 +1,5 @@
-// Planted bugs in what saves round trips: a follower's read, the put that grants a lock's lease, and puts with a TTL.
-// Each removes one condition of safety.
+// Injected bugs in the optimizations that save round trips: follower reads, the put that grants a lock's lease, and
+// puts with a TTL. Each bug removes one safety condition.
 import type { Patch, PlantedBug, System } from "../planted-bug.ts";
 
 const READ_INDEX = "src/raft/read-index.ts";
@@ -14,17 +14,17 @@ function bug(system: System, number: number, name: string, does: string, patch: 
 }
 
 export const shortCutBugs: readonly PlantedBug[] = [
-  bug("core", 700, "any-follower-confirms-leader", "one follower's request confirms a leader of five", {
+  bug("core", 700, "any-follower-confirms-leader", "one follower's read confirms leadership among five voters", {
     file: READ_INDEX,
     find: "isQuorum(stateMachine.memberships.current, { has })",
     replace: "stateMachine.memberships.current.voters.includes(follower)",
   }),
-  bug("core", 701, "learner-confirms-leader", "the request of a node without a vote confirms a leader of three", {
+  bug("core", 701, "learner-confirms-leader", "a learner's read confirms leadership among three voters", {
     file: READ_INDEX,
     find: "isQuorum(stateMachine.memberships.current, { has })",
     replace: "stateMachine.memberships.current.voters.length <= 3",
   }),
-  bug("core", 702, "pair-read-before-first-commit", "a new leader answers a follower at its old commit index", {
+  bug("core", 702, "pair-read-before-first-commit", "a new leader serves a follower's read at an old index", {
     file: READ_INDEX,
     find: "if (hasCommittedInTerm(raft) && isConfirmedBy(raft, read.from)) return answerRead(raft, { ...read, readIndex });",
     replace:
@@ -34,7 +34,7 @@ export const shortCutBugs: readonly PlantedBug[] = [
     "members",
     704,
     "round-confirms-later-rounds",
-    "the answer to one read round also confirms those begun after it",
+    "the response to one ReadIndex round also confirms later rounds",
     {
       file: "src/db/replica/reads.ts",
       find: "if (id > newest) return;",
@@ -45,14 +45,14 @@ export const shortCutBugs: readonly PlantedBug[] = [
     "full",
     720,
     "late-put-revives-lock",
-    "a release doesn't bar the lease's id, so a late put brings the lock back",
+    "a release doesn't block reuse of the lease ID, so a delayed put recreates the lock",
     {
       file: "src/client/recipes/contender-put.ts",
       find: '{ kind: "idempotent write", signal, onUnknown, onDequeued }',
       replace: '{ kind: "idempotent write", signal, onDequeued }',
     },
   ),
-  bug("members", 722, "put-grants-barred-id", "a put grants a lease whose id is barred", {
+  bug("members", 722, "put-grants-barred-id", "a put grants a lease whose ID is blocked from reuse", {
     file: LESSOR,
     find: " && !this.barred.has(id)",
     replace: "",
@@ -89,22 +89,22 @@ export const shortCutBugs: readonly PlantedBug[] = [
     replace:
       "if (error instanceof CompactedError) for (const one of this.#waiters.values()) one.resolve(this.#header);",
   }),
-  bug("members", 730, "deadline-by-own-clock", "each leader takes its own clock for the cluster's", {
+  bug("members", 730, "deadline-by-own-clock", "each leader uses its local clock as the cluster time", {
     file: CLOCK,
     find: "return Math.floor(now + this._state.offsetMs);",
     replace: "return Math.floor(now);",
   }),
-  bug("members", 731, "cluster-clock-never-set-back", "a member keeps its time if that of a later leader lags", {
+  bug("members", 731, "cluster-clock-never-set-back", "a member ignores a new leader's earlier cluster time", {
     file: CLOCK,
     find: "{ term, timeMs, offsetMs: timeMs - now }",
     replace: "{ term, timeMs, offsetMs: Math.max(known.offsetMs, timeMs - now) }",
   }),
-  bug("members", 732, "orphan-ends-at-once", "the lease of a deleted key ends at the next tick", {
+  bug("members", 732, "orphan-ends-at-once", "the lease of a deleted key is revoked at the next tick", {
     file: EXPIRY,
     find: ">= this.context.limits.orphanLeaseMs",
     replace: ">= 0",
   }),
-  bug("members", 733, "old-deadline-stays", "a key expires at the deadline that a later put has moved", {
+  bug("members", 733, "old-deadline-stays", "a key expires at its old deadline after a put changed its TTL", {
     file: "src/db/mvcc/key-leases.ts",
     find: "if (replaced !== undefined) this.byDeadline.delete(replaced);",
     replace: "",

@@ -1,4 +1,4 @@
-// Planted bugs of snapshots: taking, sending, installing.
+// Injected bugs in taking, sending and installing snapshots.
 import type { PlantedBug } from "../planted-bug.ts";
 import { withoutAssertion } from "./elections.ts";
 
@@ -97,7 +97,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   {
     name: "snapshot-sent-for-ever",
     number: 72,
-    does: "a leader begins a snapshot anew when the follower says that it has it",
+    does: "a leader restarts a snapshot transfer when the follower reports that it is complete",
     patches: [
       {
         file: INSTALL,

@@ -1,4 +1,4 @@
-// Planted bugs of the datastore: revisions, compaction, what a restart reads back, what a snapshot holds.
+// Injected bugs in the MVCC store: revisions, compaction, recovery after a restart, and snapshot contents.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "index-committed-after-rows",
       number: 51,
-      does: "the place in the log is committed after the rows that it stands for, not together with them",
+      does: "the applied index is committed after its rows instead of atomically with them",
       kind: "D",
       ceiling: 300,
     },
@@ -21,7 +21,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "revision-counted-from-puts",
       number: 52,
-      does: "a restart takes the latest put that is left for the present, so that the revision falls after a deletion",
+      does: "a restart derives the revision from the last put, so the revision decreases after a deletion",
       kind: "S",
       ceiling: 500,
     },
@@ -37,7 +37,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "leases-not-in-snapshot",
       number: 53,
-      does: "a store that the leader sends comes without its leases",
+      does: "a snapshot from the leader omits the leases",
       kind: "S",
       ceiling: 200,
     },
@@ -72,7 +72,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "compacted-as-far-as-removed",
       number: 55,
-      does: "whether a transaction may read a compacted revision depends on how far a member has removed it",
+      does: "whether a transaction may read a compacted revision depends on the member's compaction progress",
       kind: "S",
       ceiling: 500,
     },
@@ -86,7 +86,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "compaction-takes-its-own-tombstone",
       number: 202,
-      does: "compaction removes a deletion at its very revision, which a watcher may still ask for",
+      does: "compaction removes a tombstone at the compaction revision, which a watcher may still request",
       kind: "S",
       ceiling: 200,
     },
@@ -101,7 +101,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "tombstone-not-restored",
       number: 205,
-      does: "a restart forgets deletions that are all that is left of a key",
+      does: "a restart drops a tombstone that is the only remaining record of its key",
       kind: "S",
       ceiling: 500,
     },
@@ -125,7 +125,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "compaction-one-too-far",
       number: 219,
-      does: "compaction removes what only the next revision makes obsolete",
+      does: "compaction removes records up to one revision beyond the requested one",
       kind: "S",
       ceiling: 200,
     },
@@ -145,7 +145,7 @@ export const storeBugs: readonly PlantedBug[] = [
     {
       name: "versions-counted-from-restart",
       number: 221,
-      does: "after a restart the versions of a key whose beginning was compacted are counted from 1",
+      does: "after a restart, the version of a key whose creation was compacted restarts from 1",
       kind: "S",
       ceiling: 200,
     },

@@ -1,4 +1,4 @@
-// Planted bugs of watches.
+// Injected bugs in watches.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -7,7 +7,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "slow-watcher-skips-silently",
       number: 56,
-      does: "a watcher that is behind the compaction goes on after it, and is told nothing",
+      does: "a watcher that is behind the compaction revision skips ahead without an error",
       kind: "S",
       ceiling: 500,
     },
@@ -21,7 +21,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "watch-goes-back-in-time",
       number: 58,
-      does: "a watcher that asks a member for what that has not applied yet is told the present again",
+      does: "a watch from a revision that the member has not applied yet starts at the current revision",
       kind: "S",
       ceiling: 500,
     },
@@ -35,7 +35,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "progress-ahead-of-events",
       number: 59,
-      does: "progress is told to a watcher that has not had all events before it",
+      does: "a progress notification is sent to a watcher that has not received all earlier events",
       kind: "S",
       ceiling: 500,
     },
@@ -49,7 +49,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "previous-version-of-the-present",
       number: 208,
-      does: "the version before an event is looked for before the present, not before the event",
+      does: "an event's prevKv is read relative to the current revision instead of the event's revision",
       kind: "S",
       ceiling: 300,
     },
@@ -63,7 +63,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "portion-taken-for-all",
       number: 211,
-      does: "a watcher that has read one portion of what it missed is taken for one that has read all",
+      does: "a watcher is considered synced after reading only one batch of its missed events",
       kind: "S",
       ceiling: 500,
     },
@@ -77,7 +77,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "synced-one-too-early",
       number: 224,
-      does: "a watcher that wants the latest revision is taken for one that has seen it",
+      does: "a watcher that still needs the latest revision is considered synced",
       kind: "S",
       ceiling: 100,
     },
@@ -91,7 +91,7 @@ export const watchBugs: readonly PlantedBug[] = [
     {
       name: "watchers-not-told-of-new-store",
       number: 225,
-      does: "watchers are not told what happened between a member's store and the one that replaces it",
+      does: "watchers miss the events between a member's old store and the snapshot that replaces it",
       kind: "S",
       ceiling: 200,
     },
