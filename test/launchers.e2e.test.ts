@@ -1,5 +1,5 @@
-// bin/keelson, 3700kvstore and run, as a user starts them: from anywhere, through links, with and without the right
-// Node; ended by a signal.
+// Tests the launchers bin/keelson, 3700kvstore and run: from any directory, through symlinks, with and without a
+// suitable Node, and when terminated by a signal.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createSocket } from "node:dgram";
@@ -126,7 +126,7 @@ test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", ()
   mkdirSync(path.join(clone, "node_modules", "commander"), { recursive: true });
   const own = path.join(clone, "node_modules", "node", "bin", "node");
   mkdirSync(path.dirname(own), { recursive: true });
-  // What the kernel says of a program whose loader is missing: "not found", although the file is there.
+  // Imitates a binary whose loader is missing: the kernel reports "not found" although the file exists.
   writeFileSync(own, "#!/no/such/loader\n", { mode: 0o755 });
   const good = path.join(clone, "good");
   mkdirSync(good);
@@ -160,8 +160,8 @@ test("a package asks its Node for the version once, and again when that file has
 });
 
 /**
- * A clone whose Node only says what it was to run, with a bundle that was just made. Gives what `keelson` and
- * `3700kvstore` run in it.
+ * Creates a clone with an up-to-date bundle, and a fake Node that prints the script it was asked to run. `ran` returns
+ * the scripts that `keelson` and `3700kvstore` start.
  */
 function bundledClone(): { readonly clone: string; readonly ran: (clone: string) => readonly string[] } {
   const clone = temporaryDirectory();
@@ -198,7 +198,7 @@ for (const { change, how } of [
   test(`a clone runs its bundle until a source ${change}`, async () => {
     const { clone, ran } = bundledClone();
     assert.deepEqual(ran(clone), FROM_BUNDLE);
-    await delay(50); // the clock of a file system has steps
+    await delay(50); // file timestamps have a coarse resolution
     how(path.join(clone, "src", "a.ts"));
     assert.deepEqual(ran(clone), FROM_SOURCES);
   });
@@ -264,8 +264,8 @@ test("3700kvstore becomes the replica itself, and a SIGTERM ends it", { timeout:
     replica.stdout.resume();
     replica.stderr.resume();
     replica.kill("SIGTERM");
-    // "close" waits for the pipes: were the launcher a process of its own, the replica behind it would live on and hold
-    // them.
+    // "close" waits for the pipes. If the launcher were a separate process, the replica would survive and keep them
+    // open.
     const [status, signal] = await once(replica, "close");
     assert.ok(signal === "SIGTERM" || status === 0, `status ${status}, signal ${signal}`);
   } finally {

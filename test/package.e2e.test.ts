@@ -111,8 +111,8 @@ test("the main entry loads nothing of keelson/testing or keelson/embedded", () =
 });
 
 /**
- * Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says
- * against it. Returns the files that it has read.
+ * Type-checks `texts` as the files of a strict project in which only the package is installed. Throws with tsc's
+ * errors, and otherwise returns the list of files that tsc read.
  */
 function typeCheck(
   texts: readonly string[],

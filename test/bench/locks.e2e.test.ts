@@ -1,4 +1,4 @@
-// The comparison with redlock measures what it says. Only counts are checked, never speed.
+// Checks that the lock benchmark measures what it claims to. Only counts are checked, never speed.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { describe, test } from "node:test";

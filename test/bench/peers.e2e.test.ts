@@ -1,5 +1,5 @@
-// The rows beside NATS, beside the floor and with delayed links measure what they say. Speed is never checked, only
-// lower bounds of delays.
+// Checks that the NATS, baseline and network latency benchmarks measure what they claim to. Speed is never checked,
+// only the lower bounds of delays.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,5 @@
-// deploy/prometheus/alerts.yaml: promtool evaluates the rules, and a real member serves what they select.
+// Tests deploy/prometheus/alerts.yaml: evaluates the rules with promtool, and checks that a real member exports the
+// metrics that they use.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
@@ -21,7 +22,7 @@ const CASES = path.join(import.meta.dirname, "alert-cases.yaml");
 /** Prometheus adds these to every series, and `up` to every target. */
 const TARGET_LABELS = ["job", "namespace", "instance"];
 
-/** These have series only some time after the start. */
+/** Metrics whose series appear only some time after startup. */
 const LATE_METRICS = [
   "etcd_debugging_server_alarms",
   "etcd_network_active_peers",

@@ -2,7 +2,7 @@
 //
 //   node test/deploy/build-image.ts DIRECTORY     writes DIRECTORY/root and DIRECTORY/image.json, unless DIRECTORY exists
 //
-// No registry of images is needed: the base image is made of this machine's files, and has the layout of the official
+// No image registry is needed: the base image is made of this machine's files, and has the layout of the official
 // Node image.
 import { execFileSync } from "node:child_process";
 import {

@@ -8,7 +8,7 @@ let created = 0;
 export class MemoryCgroup implements AsyncDisposable {
   readonly directory: string;
 
-  /** Throws a system error if this process can't create one. */
+  /** Throws a system error if this process cannot create a cgroup. */
   constructor(limitBytes: number) {
     const own = readFileSync("/proc/self/cgroup", "utf8");
     const version1 = /^\d+:memory:(.*)$/m.exec(own)?.[1];

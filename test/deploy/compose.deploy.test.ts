@@ -1,5 +1,5 @@
-// deploy/compose.yaml. Compose resolves the file, and the test stands in for the engine: it runs the resolved services
-// in network namespaces.
+// Tests deploy/compose.yaml. Compose resolves the file, and the test emulates the container engine by running the
+// resolved services in network namespaces.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -16,7 +16,7 @@ import { buildImage, type Container, type ContainerOptions, type Image, skipWith
 const MEMBERS = ["a", "b", "c"] as const;
 type Member = (typeof MEMBERS)[number];
 
-/** The schemas are strict, so a setting that the stand-in doesn't know fails the test. */
+/** The schemas are strict, so a setting that the emulation does not support fails the test. */
 const containerSchema = z.strictObject({
   image: z.literal("keelson"),
   pull_policy: z.literal("never"),
@@ -112,7 +112,7 @@ class Project implements AsyncDisposable {
     this.#image = image;
   }
 
-  /** Gives each member an address, and its service's name. */
+  /** Assigns each member an IP address, and maps its service name to that address in the hosts file. */
   async connect(): Promise<void> {
     for (const [index, name] of MEMBERS.entries()) {
       const address = `10.0.0.${index + 1}`;
@@ -161,7 +161,7 @@ class Project implements AsyncDisposable {
     });
   }
 
-  /** The id of each member by its name, once all are voters that use TLS between them. */
+  /** Waits until all members are voters with TLS peer URLs, and returns their IDs by name. */
   members(): Promise<ReadonlyMap<string, string>> {
     return eventually("there are three voters", async () => {
       const lines = (await this.exec("b", ["member", "list"])).trim().split("\n");

@@ -26,7 +26,8 @@ test("--make-room deletes the oldest snapshots, and none if that can't help", {
   await runKeelson(["snapshot", "save", earlier], { env });
 
   /**
-   * Saves onto a disk with three earlier snapshots, and room for half of another. Resolves with the years of the files.
+   * Saves a snapshot to a disk that holds three older ones and has free space for half of another. Resolves with the
+   * year in each remaining file's name.
    */
   const saveOnFullDisk = async () => {
     const script = `

@@ -1,4 +1,4 @@
-// The image of deploy/Containerfile, and containers of it without a container engine.
+// Builds the image from deploy/Containerfile, and runs containers from it without a container engine.
 //
 // A container has its own mount, PID and IPC namespaces, a read-only root, no capabilities, and no way to gain any. It
 // has no seccomp filter. It is killed when the test's process exits.
@@ -42,7 +42,7 @@ export interface ContainerOptions {
   readonly entrypoint?: readonly string[] | undefined;
   /** Replaces the image's cmd. */
   readonly args?: readonly string[] | undefined;
-  /** In addition to the image's. */
+  /** Environment variables in addition to the image's. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   readonly user?: User | undefined;
   readonly workingDirectory?: string | undefined;
@@ -84,7 +84,7 @@ async function build(): Promise<Image> {
   return new Image(directory);
 }
 
-/** Covers everything that the Containerfile copies from the repository, and the means of the build. */
+/** Hashes everything that the Containerfile copies from the repository, and the build scripts. */
 function digestOfSources(): string {
   const containerfile = path.join(ROOT, "deploy", "Containerfile");
   const copies = readFileSync(containerfile, "utf8").matchAll(/^COPY (?!--from)(.*) \S+$/gm);
@@ -149,8 +149,8 @@ export class Image {
   }
 
   /**
-   * The words that run a container. Their process exits with the container's status, and SIGKILL ends both. Other
-   * signals must go to its only child, the container's PID 1: `Container` does that.
+   * Returns the command line that runs a container. The process exits with the container's status, and SIGKILL kills
+   * both. Other signals must be sent to its only child, the container's PID 1, as `Container` does.
    */
   command(options: ContainerOptions = {}): readonly [string, ...string[]] {
     const { config } = this;
@@ -163,7 +163,7 @@ export class Image {
       ...(network === undefined ? ["unshare", "--net"] : ["nsenter", `--net=${network}`]),
       ...["unshare", "--mount", "--pid", "--ipc", "--uts", "--fork", "--kill-child"],
       ...["sh", "-ec", this.#setupScript(options), hostname],
-      // A change of the user clears the signal that --kill-child has set.
+      // Changing the user clears the parent-death signal that --kill-child has set.
       ...["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--clear-groups", "--no-new-privs"],
       "--pdeathsig=KILL",
       ...["env", "--ignore-environment", ...env],
@@ -176,8 +176,8 @@ export class Image {
   }
 
   /**
-   * Mounts the container's root, enters it, and runs its arguments. An overlay takes the mount points that the image
-   * lacks.
+   * Returns a script that mounts the container's root, enters it, and executes its arguments. An overlay holds the
+   * mount points that the image lacks.
    */
   #setupScript({ mounts = [], network, cgroup }: ContainerOptions): string {
     const devices = ["null", "zero", "random", "urandom"].map((name) => `/dev/${name}`);

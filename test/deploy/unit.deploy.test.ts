@@ -1,5 +1,5 @@
-// deploy/keelson.service, without a running systemd: its exposure, its mounts, and its filters against a traced member.
-// test/docs/manual.e2e.test.ts installs it and runs `systemd-analyze verify`.
+// Tests deploy/keelson.service without a running systemd: its security score, its mount dependencies, and its system
+// call filters against a traced member. test/docs/manual.e2e.test.ts installs it and runs `systemd-analyze verify`.
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";

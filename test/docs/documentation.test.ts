@@ -1,4 +1,4 @@
-// What README and docs say of other files holds: figures, links, packages.
+// Checks that the README and the manual agree with the repository: messages, links, file names and packages.
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";

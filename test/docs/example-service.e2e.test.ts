@@ -1,4 +1,4 @@
-// examples/service under its own supervisor, while its copies are killed and paused.
+// Runs examples/service under its own supervisor, while killing and pausing its instances.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
@@ -18,7 +18,7 @@ interface Heartbeat {
   readonly revision: number;
 }
 
-/** start.js and its three copies. */
+/** The supervisor start.js and its three service instances. */
 class Service implements AsyncDisposable {
   readonly program: RunningProgram;
   readonly #ports: readonly number[];
@@ -31,12 +31,12 @@ class Service implements AsyncDisposable {
     });
   }
 
-  /** The periods whose reports were sent, by all copies in all their lives. */
+  /** The periods for which a report was sent, across all instances and restarts. */
   get reports(): readonly string[] {
     return this.program.stdout.match(/(?<=sends the report of ).*\n/g) ?? [];
   }
 
-  /** The process of a copy's latest life. */
+  /** Returns the PID of an instance's most recent process. */
   pidOf(name: string): number {
     const pids = this.program.stdout.match(new RegExp(`(?<=^${name} is process )\\d+(?=\n)`, "gm"));
     return Number(pids?.at(-1) ?? assert.fail(`${name} has not started`));
@@ -51,7 +51,7 @@ class Service implements AsyncDisposable {
     });
   }
 
-  /** Waits until `name` reads a heartbeat of a later turn than `revision`. */
+  /** Waits until `name` reads a heartbeat from a leader that was elected after `revision`. */
   heartbeatAfter(revision: number, name: string): Promise<Heartbeat> {
     return eventually("a new leader writes", async () => {
       const heartbeat: Heartbeat | null = JSON.parse(await this.request(name, "/heartbeat"));
@@ -59,7 +59,7 @@ class Service implements AsyncDisposable {
     });
   }
 
-  /** Sets the greeting at one copy, and waits until all have it. */
+  /** Sets the greeting through one instance, and waits until all instances serve it. */
   async greet(at: string, greeting: string): Promise<void> {
     await this.request(at, "/config/greeting", { method: "PUT", body: greeting });
     for (const name of NAMES) {
@@ -106,7 +106,7 @@ test("the example service survives the death of each copy, and a paused leader",
   await service.greet(otherThan(first.leader), "Ahoy");
   const second = await service.heartbeatAfter(first.revision, first.leader);
 
-  // The next leader is paused until it is replaced, and then resumes its duty's loop.
+  // The next leader is paused until it is replaced, and then resumes its leader task.
   const paused = service.pidOf(second.leader);
   process.kill(paused, "SIGSTOP");
   const third = await service

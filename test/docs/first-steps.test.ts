@@ -11,7 +11,7 @@ test("npm start runs a cluster whose members all have what one was given", async
   const directory = temporaryDirectory();
   const ports = await freePortPairs(3);
   const words = ["start", "--", `--data-dir=${directory}`, `--ports=${ports.join(",")}`];
-  // A process group of its own, as a terminal gives it: Ctrl-C reaches npm and the cluster.
+  // Use a separate process group, as a terminal would, so that Ctrl-C reaches both npm and the cluster.
   const npm = spawn("npm", words, { cwd: ROOT, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(npm, "close");
   const ready = Promise.withResolvers<void>();

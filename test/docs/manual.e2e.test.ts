@@ -1,6 +1,6 @@
-// Runs the code blocks of the operator's pages as they are written, on machines with the pages' own addresses.
-// A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or
-// excused.
+// Runs the code blocks of the operations guide verbatim, on simulated machines with the addresses that the pages use.
+// Each test runs one section's blocks in order, and performs the steps that the prose between them describes. Every
+// block must either be run or be skipped with a reason.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
@@ -35,7 +35,7 @@ const ID_OF_A = "4294cd242dee662a";
 const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
 const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
 
-// Two at a time: a new cluster refuses changes of its members for five seconds.
+// Run two tests at a time, because a new cluster rejects membership changes for its first five seconds.
 describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
   procedure(["install", "Run the image"], async (section) => {
     section.excuse(
@@ -341,7 +341,8 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     WITH_ETCD,
   );
 
-  // A watcher misses no event there and back. Each time one member lags, and a lease is about to expire.
+  // A watcher must miss no event in either direction. In both migrations, one member lags and a lease is about to
+  // expire.
   alsoTested(["migration", "Back to etcd"]);
   procedure(
     ["migration", "Several members"],

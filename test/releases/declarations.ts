@@ -1,4 +1,4 @@
-// The type declarations of a checkout's entry points, reduced to what its exports refer to, as one text.
+// Extracts a checkout's public type declarations into one text, keeping only those that its exports refer to.
 //
 // The text has one `declare module` block for each source file, and one for each entry point:
 //
@@ -22,10 +22,10 @@ const COMPILER_OPTIONS: ts.CompilerOptions = {
   allowImportingTsExtensions: true,
 };
 
-/** The source files of libraries, which take most of a program's time to parse. */
+/** A cache of parsed library files, which account for most of the time to create a ts.Program. */
 const parsed = new Map<string, ts.SourceFile | undefined>();
 
-/** A program of texts by their file names. They import packages as a file of this directory would. */
+/** Creates a ts.Program from in-memory files. Their imports resolve as if the files were in this directory. */
 export function programOf(texts: Readonly<Record<string, string>>): ts.Program {
   const files = new Map(Object.entries(texts).map(([name, text]) => [path.join(import.meta.dirname, name), text]));
   const host = ts.createCompilerHost(COMPILER_OPTIONS, true);
@@ -38,7 +38,7 @@ export function programOf(texts: Readonly<Record<string, string>>): ts.Program {
   return ts.createProgram([...files.keys()], { ...COMPILER_OPTIONS, noEmit: true }, { ...host, getSourceFile });
 }
 
-/** The source file of each entry point, below src/ and without its extension, by the name that programs import. */
+/** Maps the import name of each entry point to its source file, relative to src/ and without the extension. */
 export function entryPointsOf(checkout: string): ReadonlyMap<string, string> {
   const { exports } = JSON.parse(readFileSync(path.join(checkout, "package.json"), "utf8"));
   const entries = Object.entries<{ readonly types?: string }>(exports).flatMap(([entry, { types }]) =>
@@ -74,7 +74,7 @@ export function modulesOf(file: ts.SourceFile | undefined): readonly ts.ModuleDe
   return file?.statements.filter(ts.isModuleDeclaration) ?? [];
 }
 
-/** Whether programs import this module. */
+/** Whether this module is a public entry point. */
 export function isEntryPoint({ name }: ts.ModuleDeclaration): boolean {
   return !name.text.includes(":");
 }

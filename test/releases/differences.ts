@@ -1,9 +1,9 @@
-// The only steps in which a released program may print something else today than under a release.
+// The allowed differences between a compatibility program's output under a release and under the current code.
 import type { Change } from "./transcript.ts";
 
-/** `was` is the step's result under one or more releases, and `is` is today's. */
+/** `was` is the step's result under one or more releases, and `is` is its result under the current code. */
 export interface Difference extends Change {
-  /** The release whose manual it follows, and its file. */
+  /** The release that the program was written for, and its file name. */
   readonly program: string;
   /**
    * "correction": `was` is a wrong result. "contradiction": two releases print different results that programs may rely

@@ -1,4 +1,5 @@
-// The programs of each release print today what they printed under that release, and under each later one.
+// Checks that the programs written for each release print the same output under the current code as they did under that
+// release and each later one.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
@@ -12,7 +13,7 @@ function recordedOf(program: Program): readonly string[] {
   return program.releases.map((release) => readFileSync(transcriptFile(program, release), "utf8"));
 }
 
-/** The changes that the list lacks, with the release that shows each, and the entries that no release shows. */
+/** Returns the output changes that `list` does not allow, and the entries of `list` that no longer occur. */
 function unexpectedIn(program: Program, transcript: string, list: readonly Difference[]) {
   const isSame = (one: Change, other: Change) =>
     one.step === other.step && one.was === other.was && one.is === other.is;

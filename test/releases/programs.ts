@@ -1,4 +1,4 @@
-// The programs that were written from each release's manual, and their runs in a user's project.
+// Lists the compatibility programs that were written from each release's manual, and runs them in a user's project.
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
@@ -11,7 +11,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { CLUSTER_VERSIONS, checkOut, FIXTURES, fixtureOf, RELEASES, type Release } from "./releases.ts";
 import { transcriptOf } from "./transcript.ts";
 
-/** Within the 300 s of a test, so that the steps before a hang are reported. */
+/** Shorter than the 300 s test timeout, so that the steps before a hang are reported. */
 const RUN_TIMEOUT_MS = 240_000;
 
 /** Variables of the developer or the test runner that would change what a program does or prints. */
@@ -21,7 +21,7 @@ export interface Program {
   /** Its release and its file, such as "59485f49/client.mjs". */
   readonly name: string;
   readonly file: string;
-  /** The releases of which it is a valid program: its own, and all later ones. */
+  /** The releases that must support the program: its own, and all later ones. */
   readonly releases: readonly Release[];
 }
 
@@ -69,8 +69,8 @@ async function runNode(words: readonly string[], cwd: string): Promise<void> {
 }
 
 /**
- * Runs a program in a new project that depends on the package. A program of the client or the command line gets a new
- * member of the same package. Standard error is not compared: it has the log of embedded members.
+ * Runs a program in a new project that depends on the package. For client and CLI programs, it also starts a member
+ * from the same package. Stderr is not part of the transcript, because embedded members log to it.
  */
 export async function runInProject(
   { file }: Program,
@@ -99,7 +99,7 @@ export async function runInProject(
   return { transcript: transcriptOf(outcome), stderr: outcome.stderr };
 }
 
-/** Resolves with the member's endpoint when it offers all its features. */
+/** Starts a member, and resolves with its endpoint once it has reached its newest cluster version. */
 async function startMember({ directory, clusterVersion }: Package, cleanup: AsyncDisposableStack): Promise<string> {
   const member = cleanup.use(await Cluster.start({ product: "keelson", checkout: directory })).member(0);
   if (clusterVersion > 1) await member.logs(`cluster version ${clusterVersion}`);

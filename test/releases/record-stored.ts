@@ -1,5 +1,5 @@
-// Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts
-// lists the files.
+// Runs a release to write every kind of file that it stores, and archives the files together with the results of
+// reading them with that release. stored.ts lists the files.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
@@ -53,7 +53,7 @@ type Request = Omit<Exchange, "response">;
 
 const LEASES = ["7001", "7002"];
 const COMPACTED_REVISION = 20;
-/** A key's TTL runs on while the fixture is stored, so it has to outlast the project. */
+/** A key's TTL keeps counting down while the fixture is stored, so it must be very long. */
 const CENTURY_SECONDS = 100 * 365 * 86_400;
 const KEY_LEASES = { inSnapshot: "7004", inLog: "7005" };
 const VERSION_6_LEASES = {
@@ -160,7 +160,7 @@ async function forceSnapshot(member: MemberProcess): Promise<void> {
   );
 }
 
-/** Every kind of change. */
+/** Returns write requests that cover every kind of change. */
 function writes(): readonly Request[] {
   const put = (key: string, value: string, lease?: string) => ({ key: base64(key), value: base64(value), lease });
   const puts = [
@@ -313,7 +313,7 @@ async function replaceBootIds({ checkout, directory }: Place): Promise<void> {
   }
 }
 
-/** Needs the config that `recordCourse` writes. */
+/** Records the reports of sharded runs. Requires the config that `recordCourse` writes. */
 function recordShards(place: Place): NonNullable<Answers["shards"]> {
   using _replica = linkReplica(place);
   for (const shard of [1, 2]) {

@@ -1,4 +1,4 @@
-// Writes the fixtures of releases from their own code, which it takes from the history of git.
+// Records the compatibility fixtures of releases by running their own code, checked out from the git history.
 //
 //   node test/releases/record.ts [--programs] [COMMIT...]     all releases unless given; --programs: only the transcripts
 //

@@ -1,4 +1,4 @@
-// The releases whose promises hold: their commits, their fixtures, and their programs from the history of git.
+// Lists the releases that Keelson stays compatible with, locates their fixtures, and checks them out from git.
 import { execFileSync } from "node:child_process";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -27,7 +27,7 @@ export function fixtureOf(release: Release, name: string): string {
   return path.join(FIXTURES, release, name);
 }
 
-/** Why the release can't be checked out here; false if it can. */
+/** The `skip` option of a test: false if the release can be checked out, and otherwise the reason. */
 export function skipWithout(release: Release): string | false {
   try {
     execFileSync("git", ["cat-file", "-e", `${release}^{tree}`], { cwd: ROOT, stdio: "ignore" });

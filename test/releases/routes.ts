@@ -1,5 +1,5 @@
-// The routes that a running member serves, as facts: "client GET: /health", "client gRPC: /etcdserverpb.KV/Put", "peer
-// GET: /version".
+// Probes which routes a running member serves. Each route is a line such as "client GET: /health", "client gRPC:
+// /etcdserverpb.KV/Put" or "peer GET: /version".
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
@@ -8,7 +8,7 @@ import { Channel } from "../support/wire/channel.ts";
 import { importFrom, sourcesOf } from "./surface.ts";
 
 const UNIMPLEMENTED = 12;
-/** No JSON and no protobuf: a route that exists refuses it, and does nothing. */
+/** Neither valid JSON nor valid protobuf, so an existing route rejects it without side effects. */
 const GARBAGE = Uint8Array.of(0xff);
 
 /**

@@ -1,4 +1,5 @@
-// Everything that a release stored opens whole. The fixtures were written by the release's own code (record-stored.ts).
+// Checks that the current code reads every file that a release stored, without data loss. The fixtures were written by
+// each release's own code (record-stored.ts).
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, readFileSync } from "node:fs";
@@ -48,7 +49,7 @@ async function assertAnswers(member: MemberProcess, exchanges: readonly Exchange
   }
 }
 
-/** The token has the permissions of the user `reader`, and no others. */
+/** Asserts that the token has the permissions of the user `reader`, and no others. */
 async function assertReader(member: MemberProcess, token: string): Promise<void> {
   assert.equal((await post(member, READ, token))["count"], "1");
   const secret = { ...READ, request: { ...READ.request, key: base64("private/") } };
@@ -78,7 +79,7 @@ for (const release of RELEASES) {
       return member;
     };
 
-    /** After its conversion, the member has all the data and the old passwords. A new write survives a crash. */
+    /** Asserts that the converted store has all data and passwords, and that a new write survives a crash. */
     const assertWhole = async (member: MemberProcess): Promise<void> => {
       await member.ready();
       await converted(member);

@@ -1,11 +1,11 @@
-// The contents of a release's stored.tar.gz, and the means that its recorder and its tests share.
+// The contents of a release's stored.tar.gz, and the helpers that its recorder and its tests share.
 //
 //   alone/, joined/, restored/     data directories: after a crash, of the second member of two, and restored but never started
 //   forked/, repaired/             data directories since 0.4.0: with a diverged log, and after three replacements (record-repairs.ts)
 //   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
 //   backup.db                      the backup of `alone`
 //   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
-//   answers.json                   the release's own answers about all of this (`Answers`)
+//   answers.json                   the expected results, as the release reported them (`Answers`)
 //   jwt.key, certs/                only if the release has authentication
 //   *.jsonl.gz, scenarios/, runs/  traces, scenario files, and a run of the course
 //   embedded/, shards/             a directory of keelson/embedded, and reports of shards, if the release has them
@@ -19,7 +19,7 @@ import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { postToGateway } from "../support/wire/gateway.ts";
 
-/** A request to the JSON gateway, and the response without the parts that change by themselves. */
+/** A request to the JSON gateway, and its response without the fields that vary between runs. */
 export interface Exchange {
   readonly path: string;
   readonly request: object;
@@ -58,8 +58,8 @@ export interface RepairAnswers {
 }
 
 /**
- * Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never
- * reaches a member.
+ * Data directories contain their members' peer URLs. Only the recorder listens on these addresses, so a member that
+ * opens a fixture never connects to another test's member.
  */
 export const PEER_URLS = { first: "http://127.91.5.1:23801", second: "http://127.91.5.2:23801" } as const;
 
@@ -100,14 +100,14 @@ export async function memberOn(
   });
 }
 
-/** The flags that say who a member is. */
+/** Returns the flags for a member's name, peer URL and initial cluster. */
 export function identityFlags(name: keyof typeof PEER_URLS): readonly string[] {
   const members = Object.entries(PEER_URLS).slice(0, name === "first" ? 1 : 2);
   const cluster = members.map((member) => member.join("=")).join(",");
   return [`--name=${name}`, `--initial-advertise-peer-urls=${PEER_URLS[name]}`, `--initial-cluster=${cluster}`];
 }
 
-/** Calls the JSON gateway. Of the header only the revision is kept, and nothing of a lease's remaining time. */
+/** Calls the JSON gateway. Drops a lease's remaining TTL, and all header fields except the revision. */
 export async function post(
   member: MemberProcess,
   { path: route, request }: Omit<Exchange, "response">,
@@ -145,8 +145,8 @@ export function base64(text: string): string {
 }
 
 /**
- * The term, vote and log positions in the state of a course's replica. The bytes of its commands differ between
- * releases.
+ * Summarizes a course replica's state: its term, vote and log positions. The commands are omitted, because their
+ * encoding differs between releases.
  */
 export function outlineOf({ restored: { hardState, entries = [] } }: Pick<StateFile, "restored">): string {
   const log = entries.map(({ index, term, type }) => `${index}/${term} ${type}`).join(", ");

@@ -1,6 +1,6 @@
-// The surface of a checkout, as facts of the form "subject: item": exports, programs, commands, flags, settings and
-// environment variables. A release's promise is that all its facts are among today's. Routes are in routes.ts, types in
-// declarations.ts.
+// Lists the public interface of a checkout as facts of the form "subject: item": exports, programs, commands, flags,
+// settings and environment variables. The current code is compatible with a release if it has all of that release's
+// facts. Routes are in routes.ts, and types are in declarations.ts.
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -22,7 +22,7 @@ export async function surfaceOf(checkout: string): Promise<readonly string[]> {
   return [...new Set(facts)].sort();
 }
 
-/** Imports a source file of a checkout; `copy` distinguishes imports that each run the file again. */
+/** Imports a source file of a checkout. Each distinct value of `copy` evaluates the module again. */
 export function importFrom<Module>(checkout: string, file: string, copy = ""): Promise<Module> {
   return import(`${pathToFileURL(path.join(checkout, "src", file))}${copy && `?${encodeURIComponent(copy)}`}`);
 }
@@ -42,7 +42,7 @@ async function exportsOf(checkout: string): Promise<readonly string[]> {
   return (await Promise.all(entries)).flat();
 }
 
-/** The programs in the package, and the usage of those that stand beside `keelson`. */
+/** Lists the package's executables and files, and the usage of `3700kvstore` and `run`. */
 function programsOf(checkout: string): readonly string[] {
   const { bin, files } = JSON.parse(readFileSync(path.join(checkout, "package.json"), "utf8"));
   const outputOf = (program: string, ...words: readonly string[]): string => {
@@ -84,8 +84,8 @@ async function commandLineOf(checkout: string): Promise<readonly string[]> {
 }
 
 /**
- * The program loads only the command that its arguments name. So it is run with these words, up to where it would parse
- * them.
+ * Loads a CLI command. The CLI loads only the command named in its arguments, so this runs the CLI with `words` and
+ * intercepts it just before argument parsing.
  */
 async function loadCommand(checkout: string, words: readonly string[]): Promise<Command> {
   const parse = mock.method(Command.prototype, "parseAsync", async () => {});
@@ -104,7 +104,7 @@ async function loadCommand(checkout: string, words: readonly string[]): Promise<
   }
 }
 
-/** Each fact says that a way to call the command is accepted, so a new demand on the caller removes one. */
+/** Lists the accepted ways to call a command. A new required argument or flag therefore removes a fact. */
 function factsOf(command: Command, name: string): readonly string[] {
   const { registeredArguments: given, options } = command;
   const fewest = given.filter(({ required }) => required).length;
@@ -162,7 +162,7 @@ async function settingsOf(checkout: string): Promise<readonly string[]> {
   });
 }
 
-/** The variables that the source names: the course's replica and others read them only when they run. */
+/** Finds environment variables by searching the source, because some programs read them only at run time. */
 function variablesOf(checkout: string): readonly string[] {
   const names =
     sourcesOf(checkout, "*").match(/\b(?:(?:KEELSON|ETCDCTL)_[A-Z_]*[A-Z]|NO_COLOR|NOTIFY_SOCKET)\b/g) ?? [];

@@ -11,7 +11,7 @@ import type { Outcome } from "../support/run-program.ts";
 /** The result of a step that a run never reached. */
 const NOT_REACHED = "(not reached)";
 
-/** A step with two results. */
+/** A step whose result differs between two transcripts. */
 export interface Change {
   readonly step: string;
   readonly was: string;

@@ -1,20 +1,20 @@
-// The differences between two releases' declarations that can stop an old program from compiling. The compiler judges
-// assignability.
+// Finds breaking changes between two releases' type declarations, using the TypeScript compiler's assignability check.
 //
-// A program reads what it gets, so today's type must be assignable to the earlier one. It also builds values of any
-// exported type that is not a class, so there the earlier type must be assignable to today's. Assignability misses two
-// breaks, which are checked besides: an optional field that is gone, and a parameter that is gone.
+// An application reads the values that the library returns, so each current type must be assignable to the earlier one.
+// It can also construct values of any exported type that is not a class, so for those the earlier type must be
+// assignable to the current one too. Assignability misses two breaking changes, which are checked separately: a removed
+// optional field, and a removed parameter.
 import ts from "typescript";
 import { pairExports, type TypePair } from "./type-pairs.ts";
 
-/** One line for each break, sorted. */
+/** Returns one line per breaking change, sorted. */
 export function typeBreaks(texts: { readonly earlier: string; readonly later: string }): readonly string[] {
   const { checker, pairs, gone } = pairExports(texts);
   const breaks = pairs.flatMap((pair) => [...misfits(checker, pair), ...losses(checker, pair, new Set())]);
   return [...new Set([...gone.map((name) => `${name} is gone`), ...breaks])].sort();
 }
 
-/** Compares field by field and case by case, so that an accepted difference hides no other. */
+/** Reports assignability errors per field and per union member, so that an allowed difference hides no other. */
 function* misfits(checker: ts.TypeChecker, { name, kind, earlier, later }: TypePair): Generator<string> {
   const isBuilt = kind === "type";
   if (!hasFields(checker, earlier) || !hasFields(checker, later)) {
@@ -38,7 +38,7 @@ function* misfits(checker: ts.TypeChecker, { name, kind, earlier, later }: TypeP
   }
 }
 
-/** The fields and parameters that are gone, at any depth. */
+/** Reports removed fields and parameters, at any depth. */
 function* losses(
   checker: ts.TypeChecker,
   { name, earlier, later }: Omit<TypePair, "kind">,
@@ -48,7 +48,7 @@ function* losses(
   for (const type of casesOf(earlier)) {
     if (laterCases.includes(type) || seen.has(type) || !(type.flags & ts.TypeFlags.StructuredType)) continue;
     seen.add(type);
-    // A library's type is compared only with itself, by its arguments.
+    // A third-party generic type is compared only with the same type, by its type arguments.
     const comparable = laterCases.filter((each) => libraryOf(each) === libraryOf(type));
     if (comparable.length === 0) continue;
     const fitting = comparable.filter((each) => checker.isTypeAssignableTo(type, each));
@@ -122,7 +122,7 @@ function casesOf(type: ts.Type): readonly ts.Type[] {
   return type.isUnion() ? type.types : [type];
 }
 
-/** A case of a union by its tag, if it has one. */
+/** Names a union member by its discriminant, if it has one. */
 function caseName(checker: ts.TypeChecker, type: ts.Type): string {
   const fields = hasFields(checker, type) ? [...fieldsOf(checker, type).values()] : [];
   return checker.typeToString(fields.find((field) => field.type.isStringLiteral())?.type ?? type);

@@ -1,4 +1,4 @@
-// Pairs each export of an earlier release with today's, as types of one program that the compiler can compare.
+// Pairs each export of an earlier release with the current one, in a single ts.Program so that they are comparable.
 //
 // An old program that names `Connection` gets today's class. So the earlier declarations are rewritten to refer to
 // today's exported types, and each difference shows once, at the export that has it:
@@ -68,9 +68,9 @@ function firstFileOf(program: ts.Program): ts.SourceFile | undefined {
 }
 
 /**
- * The declarations with modules named after `side`, in a form that is compared strictly and by structure. Private
- * members would make two copies of a class differ. Methods and constructors become fields, because the compiler lets
- * their parameters narrow.
+ * Rewrites the declarations so that they are compared strictly and structurally, and renames their modules to `side`.
+ * Private members are removed, because they would make two copies of a class incompatible. Methods and constructors
+ * become properties, because TypeScript compares method parameters bivariantly.
  */
 function structural(text: string, side: string): string {
   const file = ts.createSourceFile("", text.replaceAll('"keelson', `"${side}`), ts.ScriptTarget.Latest, true);
@@ -94,7 +94,7 @@ function isMethod(node: ts.Node): node is Method {
   return ts.isMethodDeclaration(node) || ts.isMethodSignature(node) || ts.isConstructorDeclaration(node);
 }
 
-/** The field that stands for all overloads of a method, in place of the first one. */
+/** Converts a method and all its overloads into one property. Returns "" for every overload but the first. */
 function fieldOf(method: Method, rewrite: (node: ts.Node) => string): string {
   const nameOf = (each: Method): string => {
     if (ts.isConstructorDeclaration(each)) return "static new";
@@ -136,7 +136,9 @@ function exportsOf(text: string): ReadonlyMap<string, Export> {
   return new Map(all.map((exported) => [`keelson${exported.entry} ${exported.name}`, exported]));
 }
 
-/** Declares the pairs of an export beside it. If it is a type, today's takes its place. */
+/**
+ * Returns edits that declare an export's type pairs after it. References to a type are redirected to the current one.
+ */
 function pairingEdits({ entry, name, symbol }: Export): readonly Edit[] {
   const declaration = symbol.declarations?.[0];
   const own = declaration && ts.getNameOfDeclaration(declaration);

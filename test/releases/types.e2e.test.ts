@@ -8,18 +8,18 @@ import { fixtureOf, RELEASES, type Release } from "./releases.ts";
 import { typeBreaks } from "./type-breaks.ts";
 
 /**
- * The differences that remain, with their reasons. All of them are between two releases, so today's types can match
- * only one.
+ * The allowed breaking changes, with their reasons. In each case two releases disagree, so the current types can match
+ * only one of them.
  */
 const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   d036a0c: [
-    // Lists that grew. Only an exhaustive `switch` notices.
+    // Unions that gained members. This affects only an exhaustive `switch`.
     'keelson/checker CellOperation has the new case "delete"',
     "keelson/checker MODEL_NAMES has another type",
     ...["counter", "fifo-queue", "owner-aware-mutex", "set", "unordered-queue"].map(
       (name) => `keelson/checker ModelName has the new case "${name}"`,
     ),
-    // Results that grew. Only a program that builds one itself notices.
+    // Result types that gained fields. This affects only code that constructs such a result.
     ...[
       ...["Violation", "RecordedViolation"].flatMap((type) => [
         `checker ${type}.initialState`,

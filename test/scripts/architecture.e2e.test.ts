@@ -1,4 +1,4 @@
-// The checks of the layout find what they are for: each rule is tried on a small tree, or a text, that breaks it.
+// Tests the import, lint and type checks that enforce the architecture, each on a small source tree that violates it.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";

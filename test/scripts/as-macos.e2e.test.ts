@@ -1,4 +1,5 @@
-// Each difference that .ci/as-macos claims takes effect. Otherwise the tests under it would only repeat those on Linux.
+// Checks that .ci/as-macos really emulates each macOS difference. Otherwise its test run would only repeat the Linux
+// one.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import path from "node:path";

@@ -24,7 +24,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 const root = { skip: process.geteuid?.() !== 0 && "needs root" };
 const STRANGER = 4321;
 
-/** Prints where the code of its start came from. */
+/** A preload script that prints whether the program was compiled or loaded from the cache. */
 const SPY = `const vm = require("node:vm");
 vm.Script = class extends vm.Script {
   constructor(source, options) {

@@ -1,4 +1,4 @@
-// A campaign of `npm run reliability` continues from the shards of an earlier sitting.
+// Checks that a seed batch of `npm run reliability` resumes from the shards of an earlier invocation.
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";

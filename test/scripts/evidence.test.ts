@@ -1,4 +1,4 @@
-// The pages performance and reliability show their results, and each result belongs to a release.
+// Tests how the performance and reliability pages are generated from stored results, and how measurements resume.
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -76,7 +76,7 @@ test("the table of commands shows each part's peer version and duration", () => 
   );
 });
 
-/** A page in a new directory, with parts that note their calls. */
+/** Creates a page in a new directory, with fake parts that record their calls. */
 function measuredPage(t: TestContext) {
   t.mock.method(console, "log", () => {});
   t.mock.method(console, "error", () => {});
@@ -99,7 +99,7 @@ function measuredPage(t: TestContext) {
     names: ["one", "two"] as const,
     pagesRoot,
   };
-  /** Resolves with the calls of the sitting. */
+  /** Runs one measurement, and resolves with the parts that it called. */
   const sit = async (commit: string, changes: Partial<SittingPlan<Results>> = {}): Promise<string[]> => {
     const hasPassed = await measureParts<Results>({
       ...selection,

@@ -9,7 +9,7 @@ import { ROOT } from "../support/repository.ts";
 import { runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-/** It breaks every run of every system. */
+/** An injected bug that fails every seed of every system. */
 const NO_LEADER: Patch = {
   file: "src/raft/roles.ts",
   find: "export function becomeLeader(raft: Raft): void {",

@@ -1,4 +1,4 @@
-// The runner of the tiers passes only what ran. It is tried on small files, in a process of its own.
+// Checks that the test runner reports success only for tests that really ran. Each case runs it in a child process.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

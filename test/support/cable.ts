@@ -1,5 +1,5 @@
-// A TCP proxy that tests can hold or cut, like a cable. Holding it imitates a process that hangs, which accepts
-// connections and sends nothing.
+// A TCP proxy whose connections a test can pause or cut. Pausing imitates a hung process, which accepts connections but
+// sends nothing.
 import assert from "node:assert/strict";
 import net from "node:net";
 import { createServer, type TlsOptions } from "node:tls";
@@ -10,11 +10,11 @@ export class Cable implements AsyncDisposable {
   #isHeld = false;
   /** Connections that have been made so far. */
   connections = 0;
-  /** Further connections are closed at once. */
+  /** Connections beyond this count are closed immediately. */
   connectionsMax = Number.POSITIVE_INFINITY;
   /** The target of new connections. Changing it makes the cable a load balancer. */
   address: string;
-  /** Receives both ends of each new connection. */
+  /** Called with the client-side (`near`) and server-side (`far`) socket of each new connection. */
   tap: ((near: net.Socket, far: net.Socket) => void) | undefined;
 
   private constructor(address: string, secure: TlsOptions | undefined) {
@@ -41,7 +41,7 @@ export class Cable implements AsyncDisposable {
       secure === undefined ? net.createServer(join) : createServer({ ALPNProtocols: ["h2"], ...secure }, join);
   }
 
-  /** A cable to `address` ("127.0.0.1:port"). With `secure` its near end speaks TLS, for a server that doesn't. */
+  /** Starts a proxy to `address` ("127.0.0.1:port"). With `secure`, it terminates TLS for a plaintext server. */
   static async to(address: string, secure?: TlsOptions): Promise<Cable> {
     const cable = new Cable(address, secure);
     await new Promise<void>((resolve) => cable.#server.listen(0, "127.0.0.1", resolve));
@@ -65,7 +65,7 @@ export class Cable implements AsyncDisposable {
     for (const socket of [...this.#pairs].flat()) socket.pause();
   }
 
-  /** Passes no more bytes on the existing connections, as after a router has forgotten them. New ones work. */
+  /** Stalls the existing connections, as if a NAT router had dropped their state. New connections still work. */
   forget(): void {
     for (const socket of [...this.#pairs].flat()) socket.pause();
   }

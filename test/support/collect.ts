@@ -1,6 +1,6 @@
-// `Array.fromAsync`, which the library of ES2024 lacks.
+// A replacement for `Array.fromAsync`, which TypeScript's ES2024 library lacks.
 
-/** All items, once the iteration has ended. */
+/** Collects all items of an async iterable into an array. */
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
   const all: Item[] = [];
   for await (const item of items) all.push(item);

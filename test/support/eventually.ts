@@ -1,9 +1,9 @@
-// Polling, for a state that no event announces.
+// Polls until a condition holds, for states that have no event to wait on.
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../src/base/index.ts";
 
 /**
- * Far more than anything takes on a loaded machine, and less than the runner's timeout, which can't name the condition.
+ * Long enough for a loaded machine, but shorter than the runner's timeout, whose error would not name the condition.
  */
 const TIMEOUT_MS = 120_000;
 const INTERVAL_MS = { min: 5, max: 100 };
@@ -33,8 +33,7 @@ export async function eventually<T>(
     }
     const elapsedMs = performance.now() - began;
     if (elapsedMs >= timeoutMs) break;
-    // By default a short wait ends promptly, and a long one takes little processor time from the processes that it
-    // waits for.
+    // By default the interval grows, so that a short wait ends promptly and a long wait uses little CPU time.
     await delay(intervalMs ?? Math.min(Math.max(elapsedMs / 10, INTERVAL_MS.min), INTERVAL_MS.max));
   }
   const lastError = cause === undefined ? "" : `; last error: ${messageOf(cause)}`;

@@ -1,4 +1,4 @@
-// The live part of this process's heap, for tests of memory use.
+// Measures this process's live heap after a garbage collection, for memory usage tests.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 

@@ -108,7 +108,7 @@ function frameText({ type, flags, stream, payload }: ReceivedFrame): string {
   return words.join(" ");
 }
 
-/** A client in memory. The server answers every complete request with a body of two bytes. */
+/** A client in memory. The server responds to every complete request with a body of two bytes. */
 export class FrameClient {
   readonly connection: ServerConnection;
 
@@ -130,12 +130,12 @@ export class FrameClient {
     this.send(...greeting);
   }
 
-  /** Sends bytes; returns the frames that answer them. */
+  /** Sends bytes, and returns the response frames as text. */
   send(...sent: readonly Uint8Array[]): readonly string[] {
     return framesIn(this.sendRaw(...sent));
   }
 
-  /** Sends bytes; returns the bytes that answer them. */
+  /** Sends bytes, and returns the raw response. */
   sendRaw(...sent: readonly Uint8Array[]): Buffer {
     this.connection.receive(Buffer.concat(sent));
     return Buffer.concat(this.connection.takeOutput());

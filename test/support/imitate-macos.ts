@@ -9,15 +9,15 @@ import Module, { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { getCallSites } from "node:util";
 
-/** On Apple's processors. lmdb takes the size of its pages from the system. */
+/** The page size on Apple silicon. lmdb uses the system's page size. */
 const PAGE_BYTES = 16_384;
-/** Until a socket's send buffer is raised. */
+/** The largest UDP datagram on macOS, unless the socket's send buffer is enlarged. */
 const DATAGRAM_BYTES_MAX = 9216;
 const LINUX_FILES = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 
 /**
- * Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in
- * node_modules are ours.
+ * Matches code that must still see Linux, because it selects native binaries by platform: Node, third-party packages
+ * and the setup scripts. Keelson's own bundles in node_modules are excluded.
  */
 const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/lmdb\/index\.cjs$|\/scripts\/(setup|install-node)\.mjs$/;
 /** lmdb by its name, as the bundles' copy, or as ES modules. */

@@ -7,10 +7,10 @@ import { ROOT } from "./repository.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
 const binaries = path.join(ROOT, "node_modules", ".bin");
-/** With a space in its path, as many home directories on Windows and macOS have. */
+/** The temporary directory. Its path contains a space, like many home directories on Windows and macOS. */
 export const workshop = temporaryDirectory("keelson package-");
 export const project = path.join(workshop, "project");
-/** A symbolic link, which npm makes. */
+/** The symlink to the CLI that npm creates. */
 export const program = path.join(project, "node_modules", ".bin", "keelson");
 
 interface PackageJson {

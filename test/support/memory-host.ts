@@ -1,4 +1,4 @@
-// The second host of src/db/member: real members in this process, on disks and a network in memory. Time is real.
+// Runs real members (src/db/member) in this process, with in-memory disks and networking, and the real clock.
 //
 //   await using cluster = await MemoryCluster.start({ size: 3 });
 //   await using client = new Client({ endpoints: cluster.endpoints, dialer: cluster.dial });
@@ -42,17 +42,17 @@ export interface MemoryHostOptions extends Omit<ApiServerOptions, "host" | "memb
 const TOKEN = "memory";
 
 /**
- * The defaults of `keelson serve`, but for quicker heartbeats. An election timeout counts ticks, so a stalled process
- * starts no election.
+ * The defaults of `keelson serve`, except for faster heartbeats. The election timeout is counted in ticks, so a stalled
+ * process does not start an election.
  */
 const DEFAULT_CONFIG = { ...SERVE_DEFAULTS, initialClusterToken: TOKEN, heartbeatIntervalMs: 20 };
 
-/** One member that is alone in its cluster, and ready. It opens no port. */
+/** Starts a single-member cluster without opening a port, and waits until the member is ready. */
 export async function memberInMemory(options: MemoryHostOptions = {}): Promise<HostedMember> {
   return (await MemoryCluster.start({ ...options, size: 1 })).at(0);
 }
 
-/** The same with a port on loopback. */
+/** Like `memberInMemory`, but the member also listens on a loopback port. */
 export async function serveMember(options: MemoryHostOptions = {}): Promise<ServedMember> {
   const hosted = await memberInMemory(options);
   return Object.assign(hosted, { address: await hosted.listen() });
@@ -61,7 +61,7 @@ export async function serveMember(options: MemoryHostOptions = {}): Promise<Serv
 /** `address` is "127.0.0.1:port". */
 export type ServedMember = HostedMember & { readonly address: string };
 
-/** Members m1, m2, … */
+/** An in-memory cluster whose members are named m1, m2, and so on. */
 export class MemoryCluster implements AsyncDisposable {
   readonly #options: MemoryHostOptions;
   readonly #network = new MemoryNetwork();
@@ -77,7 +77,7 @@ export class MemoryCluster implements AsyncDisposable {
     this.#members = firstMembers.map(({ id }, at) => this.#host(at, { clusterId, memberId: id, firstMembers }));
   }
 
-  /** No member is started. */
+  /** Creates a cluster without starting its members. */
   static create({ size, ...options }: MemoryHostOptions & { readonly size: number }): MemoryCluster {
     return new MemoryCluster(size, options);
   }
@@ -88,7 +88,7 @@ export class MemoryCluster implements AsyncDisposable {
     const ready = cluster.members.map((member) => member.start());
     const first = cluster.at(0);
     const replica = wholeReplica(first.member);
-    while (replica.role === "follower") replica.tick(first.clock.now()); // spares each test the election timeout
+    while (replica.role === "follower") replica.tick(first.clock.now()); // skips the election timeout
     await Promise.all(ready);
     replica.tick(first.clock.now()); // a leader raises the version at a tick
     await first.member.linearize();
@@ -128,7 +128,7 @@ export class MemoryCluster implements AsyncDisposable {
     return this.adopt(id);
   }
 
-  /** The host of a member that a test has added by itself. It isn't started. */
+  /** Creates the host for a member that the test has already added to the cluster. Does not start it. */
   adopt(memberId: bigint): HostedMember {
     const hosted = this.#host(this.#members.length, { clusterId: this.at(0).clusterId, memberId, firstMembers: [] });
     this.#members.push(hosted);
@@ -154,7 +154,7 @@ interface Run {
   readonly resources: DisposableStack;
 }
 
-/** A member over all its runs. Disposing it fails if the member has logged a fatal error. */
+/** An in-memory member that can be restarted. Disposing of it throws if the member has logged a fatal error. */
 export class HostedMember implements AsyncDisposable {
   readonly name: string;
   readonly id: bigint;
@@ -184,17 +184,17 @@ export class HostedMember implements AsyncDisposable {
     return `${this.name}:2379`;
   }
 
-  /** Of the last run. */
+  /** The member instance from the most recent start. */
   get member(): ReplicatedMember {
     return this.#run.running.member;
   }
 
-  /** Of the last run. */
+  /** The clock from the most recent start. */
   get clock(): RunClock {
     return this.#run.clock;
   }
 
-  /** For events of the peer port that the network in memory never causes. */
+  /** Lets a test inject peer events that the in-memory network never produces. */
   get listener(): PeerListener {
     return this.#network.listenerOf(this.id);
   }
@@ -211,7 +211,7 @@ export class HostedMember implements AsyncDisposable {
     return this.#lastRun ?? assert.fail(`${this.name} has never started`);
   }
 
-  /** Starts a run, which serves clients at once. Resolves when the member is ready; never, if it stops before. */
+  /** Starts the member, which accepts clients at once. Resolves when it is ready, or never if it stops first. */
   start(): Promise<void> {
     assert.ok(!this.#isRunning && !this.#disk.isRemoved, `${this.name} runs already, or was removed`);
     const { config, apiHost, ...apiOptions } = this.#options;
@@ -276,7 +276,7 @@ export class HostedMember implements AsyncDisposable {
     return `127.0.0.1:${(server.address() as net.AddressInfo).port}`;
   }
 
-  /** Cuts the member off from its peers, but not from its clients. A follower knows no leader when this resolves. */
+  /** Partitions the member from its peers, but not from its clients. For a follower, waits until it has no leader. */
   async isolate(): Promise<void> {
     this.#isIsolated = true;
     this.#network.isolate(this.id);
@@ -284,7 +284,7 @@ export class HostedMember implements AsyncDisposable {
       await eventually(`${this.name} has lost its leader`, () => this.member.leader === 0n);
   }
 
-  /** Ends the isolation. A running member knows a leader when this resolves. */
+  /** Heals the partition. If the member is running, waits until it has a leader. */
   async rejoin(): Promise<void> {
     this.#isIsolated = false;
     this.#network.rejoin(this.id);

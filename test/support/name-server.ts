@@ -1,4 +1,4 @@
-// A name server that answers from a table (RFC 1035 §4.1).
+// A DNS server for tests that answers queries from a table (RFC 1035 §4.1).
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 
@@ -48,7 +48,7 @@ export function nameRecord(name: string): Uint8Array {
 interface Question {
   readonly name: string;
   readonly type: string | undefined;
-  /** The offset after it. */
+  /** The offset of the first byte after the question. */
   readonly end: number;
 }
 

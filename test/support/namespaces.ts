@@ -12,5 +12,5 @@ export function runInNamespaces(
   return spawnSync("unshare", words, { cwd, encoding: "utf8", timeout: SCRIPT_MS_MAX, killSignal: "SIGKILL" });
 }
 
-/** The option `skip` of a test. */
+/** The `skip` option of a test that needs namespaces. */
 export const withoutNamespaces = runInNamespaces("").status !== 0 && "needs Linux's user namespaces, and ip";

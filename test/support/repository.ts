@@ -3,5 +3,5 @@ import path from "node:path";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 
-/** The launcher of the command line, as users run it. */
+/** The CLI launcher that users run. */
 export const KEELSON = path.join(ROOT, "bin", "keelson");

@@ -1,4 +1,4 @@
-// The seeds of a test of whole clusters: a range that the environment can override, or a search for a situation.
+// Chooses the seeds of a simulation test: a range that the environment can override, or a search for a condition.
 
 /** The range in KEELSON_SEEDS, such as 1..500. Without that variable, the seeds 1 to `count`. */
 export function seedRange(count: number): { readonly firstSeed: number; readonly seeds: number } {
@@ -17,9 +17,9 @@ export function chosenSeeds(count: number): string[] {
 }
 
 /**
- * Tries seed 1, 2 and so on, until `isReached` says that the runs have reached their situation. Rejects if `seedsMax`
- * seeds don't suffice, so a change of the random draws can't leave a test empty. Choose `seedsMax` far above the usual
- * number: it costs nothing while the test passes. Resolves with the last seed.
+ * Tries seeds 1, 2, and so on until `isReached` returns true, and resolves with that seed. Rejects after `seedsMax`
+ * seeds, so that a change in the simulator's random choices cannot make a test vacuous. Choose `seedsMax` far above the
+ * usual number, because it costs nothing while the test passes.
  */
 export async function searchSeeds(
   situation: string,

@@ -1,5 +1,5 @@
-// Import this for its effect: properties draw the same values in every run. KEELSON_SEED draws others; a failure prints
-// its seed and path.
+// Import this module to make fast-check generate the same values in every run. Set KEELSON_SEED to use another seed. A
+// failure prints its seed and path.
 import fc from "fast-check";
 
 const { KEELSON_SEED = "20260718" } = process.env;

@@ -40,10 +40,10 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   "redis-server": "apt-get install redis-server",
 };
 
-/** Where .ci/from-testing etcd-3.5 puts the programs of etcd 3.5, beside an older etcd on the PATH. */
+/** Where .ci/from-testing etcd-3.5 puts the programs of etcd 3.5, separately from the older etcd on the PATH. */
 export const ETCD_35 = "/opt/etcd-3.5/usr/bin";
 
-/** As skipWithout, for the programs in ETCD_35. */
+/** Like skipWithout, for the programs in ETCD_35. */
 export function skipWithoutEtcd35(): string | false {
   return !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5`;
 }
@@ -81,7 +81,7 @@ export function condaProgram(program: string): string {
   return findProgram(program) ?? program;
 }
 
-/** As skipWithout, for a package of the system's Python. */
+/** Like skipWithout, for a package of the system's Python. */
 export function skipWithoutPython(module: string): string | false {
   const { status } = spawnSync(PYTHON, ["-c", `import ${module}`], { stdio: "ignore" });
   return status === 0 ? false : `Python's ${module} not found; on Debian: ${INSTALL_COMMANDS["python3"]}`;

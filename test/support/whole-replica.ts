@@ -1,4 +1,4 @@
-// The replica behind a member's read-only view, for tests that change a store past the log.
+// Exposes the Replica behind a member's read-only view, for tests that modify a store without going through the log.
 import assert from "node:assert/strict";
 import { Replica, type ReplicaView } from "../../src/db/replica/index.ts";
 

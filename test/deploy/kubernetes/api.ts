@@ -39,8 +39,8 @@ export class Api {
   }
 
   /**
-   * Rejects with ApiError unless the call succeeds. As a kubelet, it retries when the server is overloaded. A POST
-   * isn't safe to repeat.
+   * Calls the API, and rejects with ApiError on failure. Like a kubelet, it retries when the server is overloaded,
+   * except for POST, which is not idempotent.
    */
   async call<T>(method: string, resource: string, body?: object, retries = RETRIES): Promise<T> {
     const response = await this.#server.request(method, resource, body);

@@ -1,4 +1,4 @@
-// deploy/campaign-job.yaml with a shard that is killed, and the merge of its reports.
+// Runs deploy/campaign-job.yaml, kills one of its shards, and merges the shards' reports.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";

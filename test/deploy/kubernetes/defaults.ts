@@ -78,7 +78,10 @@ export const defaults: Scenario = async (namespace, step) => {
   });
 };
 
-/** A copy that takes any cluster for OpenShift. Adding that API to the cluster would affect the other scenarios. */
+/**
+ * Returns a copy of the chart that treats every cluster as OpenShift. Installing the OpenShift API instead would affect
+ * the other scenarios.
+ */
 function chartOnOpenShift(): string {
   const chart = temporaryDirectory();
   cpSync(CHART, chart, { recursive: true });

@@ -1,5 +1,5 @@
-// deploy/chart and the campaign's Jobs on Kubernetes. docs/operate/kubernetes.md says what the stand-in kubelet can't
-// show.
+// Tests deploy/chart and the simulator Jobs on Kubernetes. docs/operate/kubernetes.md lists the limits of the fake
+// kubelet.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { buildImage } from "../image.ts";
@@ -24,14 +24,15 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 /**
- * Each wait has its own timeout, which names its condition. A step doesn't inherit this one: it would get the runner's.
+ * An overall limit; each wait has its own, more descriptive timeout. Steps do not inherit this limit, so it is passed
+ * to them explicitly.
  */
 const LIMIT = { timeout: 1_500_000 };
 
 const skip = skipWithoutKubernetes();
 if (!skip) enterOwnNetwork(await buildImage());
 
-// The scenarios mostly wait, for probes and controllers. The longest runs beside the others.
+// The scenarios mostly wait for probes and controllers, so they run concurrently.
 describe("Kubernetes", { skip, concurrency: 3 }, () => {
   let kubernetes: Kubernetes;
 

@@ -1,5 +1,5 @@
-// Kubernetes for one test file: the real API server, which stores in Keelson, the real controllers and scheduler, and a
-// stand-in kubelet.
+// Starts a Kubernetes cluster for one test file: the real API server with Keelson as its store, the real controllers
+// and scheduler, and a fake kubelet.
 import assert from "node:assert/strict";
 import { messageOf } from "../../../src/base/index.ts";
 import { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
@@ -15,7 +15,7 @@ import { Kubelet } from "./node/kubelet.ts";
 import { PodNetwork } from "./node/network.ts";
 import { Storage } from "./node/storage.ts";
 
-/** Without the controller of nodes, which would miss the kubelet's heartbeats. */
+/** The node controller is omitted, because the fake kubelet sends no heartbeats. */
 const CONTROLLERS = [
   ...["statefulset", "job", "cronjob", "disruption", "endpointslice", "garbagecollector", "serviceaccount"],
   ...["persistentvolume-binder", "pvc-protection"],
@@ -41,13 +41,13 @@ export interface Kubernetes extends AsyncDisposable {
   readonly api: Api;
   readonly kubelet: Kubelet;
   readonly storage: Storage;
-  /** For Helm and kubectl. */
+  /** The environment for Helm and kubectl. */
   readonly env: NodeJS.ProcessEnv;
-  /** Rejects when the stand-in or a program of the control plane has failed. */
+  /** Rejects when the fake kubelet or a control plane process fails. */
   readonly failed: Promise<never>;
 }
 
-/** Needs enterOwnNetwork. */
+/** Starts the cluster. Call `enterOwnNetwork` first. */
 export async function startKubernetes(image: Image): Promise<Kubernetes> {
   await using resources = new AsyncDisposableStack();
   const { promise: failed, reject: onFailure } = Promise.withResolvers<never>();
@@ -61,7 +61,7 @@ export async function startKubernetes(image: Image): Promise<Kubernetes> {
     const running = resources.use(new RunningProgram(condaProgram(program), words, { inheritsEnv: false }));
     running.ended().then(() => onFailure(new Error(`${program} exited:\n${running.output}`)), onFailure);
   };
-  const plugins = `--flex-volume-plugin-dir=${temporaryDirectory()}`; // it would create the default one
+  const plugins = `--flex-volume-plugin-dir=${temporaryDirectory()}`; // avoids creating the default directory
   run("kube-controller-manager", `--controllers=${CONTROLLERS}`, plugins);
   run("kube-scheduler");
 
@@ -76,7 +76,7 @@ export async function startKubernetes(image: Image): Promise<Kubernetes> {
   return { api, kubelet, storage, env, failed, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }
 
-/** A namespace that enforces the restricted Pod Security Standard, with the commands of its user. */
+/** A namespace that enforces the restricted Pod Security Standard. Runs Helm and kubectl commands in it. */
 export class Namespace {
   readonly kubernetes: Kubernetes;
   readonly name: string;
@@ -131,7 +131,7 @@ export class Namespace {
     assert.equal(end.type, "Complete", `the Job ${job}: ${end.message}`);
   }
 
-  /** The output of the last pod of a Job, also if that is gone. */
+  /** Returns the output of a Job's last pod, even if the pod has been deleted. */
   logOf(job: string): string {
     const workers = this.kubernetes.kubelet.workersIn(this.name);
     return (
@@ -139,7 +139,7 @@ export class Namespace {
     );
   }
 
-  /** Runs part of a test. It ends early if the stand-in fails, and a failure includes the pods' states and logs. */
+  /** Runs `action`, aborting if the cluster fails. Adds the pods' states and logs to any error. */
   async explaining(action: () => Promise<void>): Promise<void> {
     try {
       await Promise.race([action(), this.kubernetes.failed]);

@@ -1,4 +1,4 @@
-// The life of one release under continuous writes, from its install to a restore. Each step builds on those before it.
+// Tests the lifecycle of one Helm release under continuous writes, from install to restore. The steps run in order.
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { Section } from "../../docs/manual/page.ts";
@@ -32,7 +32,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     return verify();
   };
 
-  /** Runs the manual's two commands. */
+  /** Runs the manual's two commands that list and delete a quarantined directory. */
   const deleteMovedAside = async (pod: Pod): Promise<void> => {
     const { text } = new Section("kubernetes-backup", "Delete quarantined directories").next();
     const run = async (flag: string, directory = ""): Promise<string> => {
@@ -66,7 +66,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     await release.assertRefuses("upgrade", { replicas: 3, podLabels: { a: "b" } }, /quorum.*Use two upgrades/);
     const { stderr } = await namespace.run("helm", ["rollback", NAME, "1"]);
     assert.match(stderr, /leaves \d of 5 voting members running, and the quorum is 3/);
-    await namespace.succeeds("helm", ["rollback", NAME]); // Helm leaves the refused one pending, which blocks upgrades
+    await namespace.succeeds("helm", ["rollback", NAME]); // the rejected rollback stays pending and blocks upgrades
     assert.deepEqual(uidsOf(release.pods), pods);
   });
 

@@ -1,5 +1,5 @@
-// Data that enters and leaves the Kubernetes cluster: from a running etcd into a release, to a bucket, and back from
-// there.
+// Tests moving data into and out of Kubernetes: migrating from a running etcd, backing up to an S3 bucket, and
+// restoring from that bucket.
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { Client, CompactedError } from "../../../src/client/index.ts";
@@ -55,7 +55,7 @@ export const offCluster: Scenario = async (namespace, step) => {
     await namespace.kubectl("delete", "secret", "my-etcd");
     await assertRestored();
 
-    // It has seen one more revision of etcd than the backup has.
+    // Resume a watch that has seen one more etcd revision than the backup contains.
     await using client = new Client({ endpoints: [`${release.serviceHost}:2379`], credentials: ROOT });
     await assert.rejects(async () => {
       for await (const _ of client.watch("app/", { prefix: true, startRevision: header.revision + 2 })) break;

@@ -1,9 +1,9 @@
-// A chart that has Keelson's as its dependency.
+// Creates a parent Helm chart that depends on Keelson's chart.
 import { cpSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-/** Returns its directory. It depends on `chart` once for each alias, under the condition ALIAS.enabled. */
+/** Returns the directory of a chart that depends on `chart` once per alias, with the condition ALIAS.enabled. */
 export function parentChart(chart: string, ...aliases: readonly string[]): string {
   const directory = temporaryDirectory();
   cpSync(chart, path.join(directory, "charts", "keelson"), { recursive: true });

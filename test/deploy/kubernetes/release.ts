@@ -8,7 +8,8 @@ import { isReady, type Pod } from "./node/pod-spec.ts";
 
 export const CHART = path.join(ROOT, "deploy", "chart");
 /**
- * The name of the release and its objects. The variables for a Service of this name would look like a member's flags.
+ * The name of the release and its objects. With this name, Kubernetes' service link variables (ETCD_*) would look like
+ * member flags.
  */
 export const NAME = "etcd";
 
@@ -42,7 +43,7 @@ export class Release {
     await this.namespace.succeeds("helm", wordsOf(command, this.#chart, flags), inputOf(values));
   }
 
-  /** Resolves with the error. */
+  /** Asserts that the Helm command fails with `reason`, and resolves with its stderr. */
   async assertRefuses(command: "install" | "upgrade", values: Values, reason: RegExp): Promise<string> {
     const { status, stderr } = await this.namespace.run("helm", wordsOf(command, this.#chart, []), inputOf(values));
     assert.match(stderr, reason);
@@ -82,7 +83,7 @@ function wordsOf(command: "install" | "upgrade", chart: string, flags: readonly 
   return [command, NAME, chart, "--values=-", ...(command === "upgrade" ? ["--reuse-values"] : []), ...flags];
 }
 
-/** The test's name server has no cache. */
+/** Serializes the values for Helm. `dnsCacheSeconds` is low because the test's DNS server has no cache. */
 function inputOf(values: Values): string {
   return JSON.stringify({ fullnameOverride: NAME, dnsCacheSeconds: 2, ...values });
 }

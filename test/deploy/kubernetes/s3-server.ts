@@ -19,7 +19,9 @@ export const S3_ENV = {
   RCLONE_S3_ENDPOINT: `http://${NODE_ADDRESS}:${PORT}`,
 };
 
-/** Resolves when it has the bucket, and stores files. Needs enterOwnNetwork: its ports are fixed. */
+/**
+ * Starts the server, and resolves once the bucket accepts files. Its ports are fixed, so call `enterOwnNetwork` first.
+ */
 export async function startS3(bucket: string): Promise<AsyncDisposable> {
   const directory = temporaryDirectory();
   const users = path.join(directory, "users.json");

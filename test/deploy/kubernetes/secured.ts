@@ -1,4 +1,4 @@
-// A release with users and with certificates from secrets, which then loses its majority.
+// Tests a Helm release with authentication and TLS certificates from Secrets, including recovery from quorum loss.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { Client } from "../../../src/client/index.ts";

@@ -1,4 +1,4 @@
-// A release of 0.2.0's chart and image: its upgrade in place, and what an operator does to it later.
+// Tests an in-place upgrade from the 0.2.0 chart and image, followed by typical operator actions.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";

@@ -1,4 +1,4 @@
-// The chart's values under `helm template`: what is refused, and what depends on them.
+// Tests the chart's values with `helm template`: which values are rejected, and how the others affect the manifests.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parse, parseAllDocuments } from "yaml";

@@ -90,7 +90,7 @@ export class Witness implements AsyncDisposable {
     this.acknowledged.push(key);
   }
 
-  /** Every pod has its own loop, ready or not, so one that hangs hides no other. */
+  /** Starts a separate polling loop for every new pod, ready or not, so that a hung pod does not block the others. */
   #findPods(): void {
     for (const { status } of this.#release.pods) {
       const address = status.podIP;
@@ -106,7 +106,7 @@ export class Witness implements AsyncDisposable {
     }
   }
 
-  /** Calls may fail at any time, because pods stop. */
+  /** Runs `action` in a loop, ignoring RPC errors, because pods may stop at any time. */
   #repeat(pauseMs: number, action: () => Promise<void>): void {
     const loop = async (): Promise<void> => {
       for (; !this.#isStopped; await delay(pauseMs))

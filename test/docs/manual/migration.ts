@@ -1,4 +1,4 @@
-// The parts of migration.md that are text and no commands, and a watcher that stays up through a migration.
+// Implements the steps that migration.md describes only in prose, and a watcher that runs throughout a migration.
 import assert from "node:assert/strict";
 import * as z from "zod";
 import { eventually } from "../../support/eventually.ts";
@@ -38,7 +38,7 @@ const responseSchema = z.object({
   Events: z.array(z.object({ type: z.int().optional(), kv: z.object({ key: z.string(), mod_revision: z.int() }) })),
 });
 
-/** etcdctl's watch of a prefix, and the writes that it must see. */
+/** Runs `etcdctl watch` on a prefix, and tracks the writes that it must report. */
 export class Watcher {
   readonly #start: (revision: number) => RunningProgram;
   #program: RunningProgram;

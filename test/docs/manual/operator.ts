@@ -1,4 +1,5 @@
-// An operator who follows the manual: pastes its blocks, starts and stops members, and checks the resulting cluster.
+// Simulates an operator who follows the manual: runs its code blocks, starts and stops members, and checks the
+// resulting cluster.
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import path from "node:path";
@@ -71,7 +72,7 @@ export class Host {
       copyFileSync(path.join(this.machine.directory, file), path.join(machine.directory, file));
   }
 
-  /** The only change to a block: pages show member a, and a comment lists the values for the other machines. */
+  /** Substitutes this host's name and address. The pages show member a, and list the other values in a comment. */
   #adapted({ language, text }: Block): Block {
     const own = `NAME=${this.name} IP=${this.address}`;
     assert.ok(!text.startsWith("NAME=") || text.includes(own), `the block doesn't mention ${own}`);

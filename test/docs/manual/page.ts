@@ -1,11 +1,11 @@
-// The code blocks of a page of the manual, by section. Pages are named relative to the operator's folder.
+// Extracts the code blocks of a manual page, by section. Page names are relative to docs/operate.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
 const DOCS = path.resolve(import.meta.dirname, "../../../docs/operate");
 
-/** A command, and the output that the page shows for it. Undefined: the page shows none. */
+/** A command and the output that the page shows for it. `shown` is undefined if the page shows no output. */
 export interface Step {
   readonly command: string;
   readonly shown: string | undefined;
@@ -50,7 +50,7 @@ export class Section {
     return this.#blocks.shift() ?? assert.fail(`${this.#name} has no further block`);
   }
 
-  /** Passes over a block that the test can't run. `beginning` ties the excuse to its block. */
+  /** Skips a block that the test cannot run. Fails unless the block starts with `beginning`. */
   excuse(beginning: string, reason: string): void {
     assert.ok(this.next().text.startsWith(beginning), `${this.#name} has another block where "${reason}" applied`);
   }

@@ -8,7 +8,7 @@ import { Section, sectionsOf } from "./page.ts";
 type SectionName<Page> = readonly [page: Page, heading: string];
 
 interface Procedures<Page> {
-  /** Declares the test of a section. `follow` must run or excuse every block of the section. */
+  /** Declares the test of a section. `follow` must run or skip every block of the section. */
   readonly procedure: (
     name: SectionName<Page>,
     follow: (section: Section, site: Site) => Promise<void>,

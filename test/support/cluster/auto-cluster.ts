@@ -1,4 +1,4 @@
-// Clusters of processes with --initial-cluster-state=auto, and the mishaps of their machines.
+// Helpers for clusters with --initial-cluster-state=auto: creating them, and moving, copying or wiping their members.
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Client, type ClientOptions } from "../../../src/client/index.ts";
@@ -8,7 +8,7 @@ import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { MemberProcess } from "./member-process.ts";
 import { freePorts } from "./ports.ts";
 
-/** Members with the same flags. The first `seeds` are in --initial-cluster. */
+/** Creates a cluster without starting it. Only the first `seeds` members (default: all) are in --initial-cluster. */
 export async function createAuto({ seeds, ...options }: Omit<ClusterOptions, "product"> & { readonly seeds?: number }) {
   const cluster = await Cluster.create({ product: "keelson", size: 3, ...options });
   const secretFile = path.join(cluster.directory, "secret");
@@ -30,7 +30,7 @@ export async function leaderFirst(cluster: Cluster): Promise<readonly [MemberPro
   return [cluster.member(at), cluster.member((at + 1) % 3), cluster.member((at + 2) % 3)];
 }
 
-/** A further process with an empty directory and ports of its own, and the other settings of `original`. */
+/** Creates a process with the name and cluster settings of `original`, but with an empty directory and new ports. */
 export async function createLike(cluster: Cluster, original: MemberProcess, label: string): Promise<MemberProcess> {
   const copy = await cluster.createJoiner(label);
   const settings = ["name", "initial-cluster", "initial-cluster-state", "peer-secret-file"];
@@ -62,7 +62,7 @@ export function clientOf(member: MemberProcess, options: Partial<ClientOptions> 
   return new Client({ endpoints: [member.clientUrl], ...(tls && { tls }), ...options });
 }
 
-/** By name. A member is healthy before it has published its name. */
+/** Returns the member IDs by name. Waits for all names, because a member is healthy before it publishes its name. */
 export function idsIn(client: Client): Promise<Record<string, bigint>> {
   return eventually("every member has a name", async () => {
     const members = await client.cluster.members();
@@ -75,7 +75,7 @@ export async function read(member: MemberProcess, key: string, options: Partial<
   return (await client.getKey(key))?.text;
 }
 
-/** Puts a key, through any elections. */
+/** Puts a key, retrying through elections. */
 export async function write(member: MemberProcess, key: string, value = "1"): Promise<void> {
   await using client = clientOf(member);
   await eventually(`${member.name} puts ${key}`, () => client.put(key, value));

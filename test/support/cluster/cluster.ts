@@ -128,8 +128,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * A further member on 127.0.0.1, with the flags to join the initial members and no others. The test adds its
-   * `peerUrl` to the cluster, and starts it. `stop` kills it.
+   * Creates an additional member on 127.0.0.1, with only the flags needed to join the initial members. The caller adds
+   * its `peerUrl` to the cluster and starts it. `stop` also kills it.
    */
   async createJoiner(name: string): Promise<MemberProcess> {
     const { placements } = await onLoopback(1, undefined);
@@ -148,7 +148,7 @@ export class Cluster implements AsyncDisposable {
     return eventually(`the cluster in ${this.directory} has a leader`, () => this.#findLeader(token), wait);
   }
 
-  /** Kills all members, and removes the directory. One that is kept stays only if this process fails. */
+  /** Kills all members and removes the directory. With `keepDirectory`, it is removed only if this process succeeds. */
   async stop({ keepDirectory = false } = {}): Promise<void> {
     await Promise.all([...this.members, ...this.#joiners].map((member) => member.kill()));
     await this.links?.close();

@@ -64,12 +64,12 @@ export function spawnOnHub(file: string, ...parameters: readonly string[]): Chil
   return spawn(program, [...words, process.execPath, file, ...parameters], {
     env: { ...process.env, PATH: ENVIRONMENT.PATH, NODE_EXTRA_CA_CERTS: undefined }, // that file is usually in /etc
     stdio: ["ignore", "inherit", "inherit", "ipc"],
-    detached: true, // a session of its own, with its own share of the processors
+    detached: true, // a separate session gets its own share of CPU time
     serialization: "advanced",
   });
 }
 
-/** Runs a script on the hub of a new network. Returns its first line of errors if it fails. */
+/** Runs a script on the hub of a new network. Returns the first line of stderr if it fails, and otherwise undefined. */
 export function failureOnHub(script: string): string | undefined {
   const { status, error, stderr } = spawnSync(...onHub(script), { env: ENVIRONMENT, encoding: "utf8" });
   return status === 0 ? undefined : (error?.message ?? stderr.split("\n")[0]);

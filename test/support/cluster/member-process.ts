@@ -25,7 +25,7 @@ export interface MemberOptions {
   readonly logFile: string;
 }
 
-/** Constant, because the benchmark's time to start is measured with it. */
+/** A fixed polling interval, because the startup time benchmark depends on it. */
 const READY_INTERVAL_MS = 30;
 const LOG_TAIL_CHARS = 4000;
 
@@ -39,9 +39,9 @@ export class MemberProcess {
   product: Product;
   flags: readonly string[];
   prefix: readonly string[];
-  /** The checkout of a release to run. Undefined: this repository. */
+  /** The checkout of a release to run, or undefined to run this repository. */
   checkout: string | undefined;
-  /** Whether the end of its log is printed when it exits by itself. */
+  /** Whether to print the end of the log if the member exits unexpectedly. */
   reportsExit = true;
 
   #child: ChildProcess | undefined;
@@ -83,7 +83,7 @@ export class MemberProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Undefined while it doesn't run. */
+  /** The process ID, or undefined if the member is not running. */
   get pid(): number | undefined {
     return this.isRunning ? this.#child?.pid : undefined;
   }
@@ -120,12 +120,12 @@ export class MemberProcess {
     });
   }
 
-  /** Waits until it answers linearizable reads. Rejects if it exits. */
+  /** Waits until the member serves linearizable reads. Rejects if it exits. */
   ready(): Promise<void> {
     return this.#until("ready", () => isHealthy(this.clientUrl), { intervalMs: READY_INTERVAL_MS });
   }
 
-  /** Waits until its client port answers /livez, which needs no leader. Rejects if it exits. */
+  /** Waits until its client port responds to /livez, which needs no leader. Rejects if it exits. */
   alive(): Promise<void> {
     return this.#until("alive", async () => (await fetch(`${this.clientUrl}/livez`)).ok);
   }
@@ -170,7 +170,7 @@ export class MemberProcess {
   }
 }
 
-/** Whether the member at this address reports that it is healthy: it has a leader and answers a linearizable read. */
+/** Whether the member at this address reports that it is healthy: it has a leader and serves a linearizable read. */
 function isHealthy(clientUrl: string): Promise<boolean> {
   return new Promise((resolve) => {
     const { get } = clientUrl.startsWith("https:") ? https : http;

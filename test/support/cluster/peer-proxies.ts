@@ -63,8 +63,8 @@ export class PeerProxies {
   }
 
   /**
-   * Each direction of a new connection passes through a stream of `filterFor`. When a sender closes, the bytes that the
-   * stream still holds are lost, unless `flushes`.
+   * Pipes each direction of every new connection through a stream created by `filterFor`. When a sender closes, bytes
+   * that are still buffered in that stream are dropped, unless `flushes` is set.
    */
   intercept(filterFor: (receiver: number | undefined) => Duplex, { flushes = false } = {}): void {
     this.#flushes = flushes;

@@ -17,7 +17,7 @@ export function freePorts(count: number): Promise<readonly number[]> {
   return choose(count, 1);
 }
 
-/** `count` free ports of 127.0.0.1 whose next ports are free, too: `keelson dev` gives those to the peers. */
+/** Returns `count` free ports whose successors are also free. `keelson dev` uses the successors as peer ports. */
 export function freePortPairs(count: number): Promise<readonly number[]> {
   return choose(count, 2);
 }

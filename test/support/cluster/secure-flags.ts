@@ -1,4 +1,4 @@
-// Certificates of a cluster whose members and clients all need one.
+// Creates the certificates and flags for a test cluster with mutual TLS for both peers and clients.
 import path from "node:path";
 import { createAuthority, issueCertificate, writeCredentials } from "../../../src/server/certificates/index.ts";
 import type { CallerCertificates } from "../wire/certificates.ts";

@@ -12,12 +12,12 @@ export class SocketOwners {
   /** A read that hasn't begun yet, so it will have every socket that exists now. */
   #nextRead: Promise<ReadonlyMap<string, number>> | undefined;
 
-  /** `pids`: the candidates, as they are at the time of the call. */
+  /** `pids` returns the current IDs of the candidate processes. */
   constructor(pids: () => readonly (number | undefined)[]) {
     this.#pids = pids;
   }
 
-  /** The position among the candidates of the process at the other end of `socket`; undefined if it is none of them. */
+  /** Returns the index in `pids` of the process at the other end of `socket`, or undefined if there is none. */
   async of(socket: Pick<Socket, "localPort" | "remotePort">): Promise<number | undefined> {
     const ports = [socket.remotePort, socket.localPort].map((port) => port?.toString(16).padStart(4, "0"));
     this.#nextRead ??= this.#lastRead.then(() => {
@@ -45,8 +45,8 @@ export class SocketOwners {
 }
 
 /**
- * The kernel returns one page per read. In this process, each would wait for a turn of the event loop, and under load
- * the caller would give up before its connection is forwarded.
+ * Reads the tables in a child process. The kernel returns one page per read, and in this process each read would take
+ * an event loop iteration. Under load, the connecting member would time out before its connection is forwarded.
  */
 function readSocketTables(): Promise<string> {
   const tables = ["/proc/net/tcp", "/proc/net/tcp6"]; // without IPv6, cat fails after it has printed the first

@@ -1,4 +1,5 @@
-// The clock of one run of a member in memory: Node's time, with the means to skip ahead, to freeze, and to end the run.
+// The clock of an in-memory member. It follows real time, but a test can advance it, freeze it, or cancel all its
+// timers.
 import type { Clock, Timer } from "../../../src/base/index.ts";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 
@@ -55,7 +56,7 @@ export class RunClock implements Clock {
     this.#frozenAt = Math.ceil(systemClock.now());
   }
 
-  /** No callback runs any more, as after a crash. */
+  /** Cancels all current and future callbacks, as after a crash. */
   end(): void {
     this.#hasEnded = true;
     for (const timer of this.#timers) timer.cancel();

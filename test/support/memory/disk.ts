@@ -1,4 +1,4 @@
-// The storage of a member in memory: the simulator's files and engines. It outlasts the member's lives.
+// The storage of an in-memory member, built on the simulator's files and engines. It persists across restarts.
 import type { Clock, MemberAttributes, MemberId } from "../../../src/base/index.ts";
 import type { MemberStorage } from "../../../src/db/member/index.ts";
 import { Wal } from "../../../src/db/wal/index.ts";
@@ -10,11 +10,11 @@ const FLUSH_MS = 10;
 export interface DiskOwner {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
-  /** Empty: the member joins a running cluster. */
+  /** The initial members, or an empty list if the member joins a running cluster. */
   readonly firstMembers: readonly MemberAttributes[];
 }
 
-/** One life of the member. */
+/** The values that change each time the member starts. */
 interface Life {
   readonly clock: Clock;
   readonly nonce: number;
@@ -38,7 +38,7 @@ export class MemberDisk {
     return this.#isRemoved;
   }
 
-  /** Opens the log for a life. The engines flush in the background until the storage is disposed. */
+  /** Opens the log at startup. The engines flush in the background until the storage is disposed. */
   open(life: Life): MemberStorage & Disposable {
     const { clock, nonce, storeBytes } = life;
     const identity = this.#owner;

@@ -1,4 +1,4 @@
-// The network between members in memory. A message takes one turn, and is passed as an object, without a codec.
+// An in-memory network between members. A message is delivered in the next event loop iteration, without serialization.
 import assert from "node:assert/strict";
 import type { Clock, MemberId } from "../../../src/base/index.ts";
 import type { MemberPeers, PeerListener } from "../../../src/db/member/index.ts";
@@ -8,7 +8,7 @@ import { memberIdOf, NEWEST_VERSION } from "../../../src/db/replica/index.ts";
 interface Node {
   readonly clock: Clock;
   readonly listener: PeerListener;
-  /** The peers that it is connected to, each with the time since when. */
+  /** The connected peers, each with the time at which the connection was established. */
   readonly links: Map<MemberId, number>;
 }
 
@@ -16,7 +16,7 @@ export class MemoryNetwork {
   readonly #nodes = new Map<MemberId, Node>();
   readonly #isolated = new Set<MemberId>();
 
-  /** The port of one run of a member. */
+  /** Creates the peer transport for one start of a member. */
   peersOf(id: MemberId, clock: Clock): MemberPeers {
     const links = new Map<MemberId, number>();
     const linked = (peer: MemberId): Node | undefined => (links.has(peer) ? this.#nodes.get(peer) : undefined);
@@ -60,8 +60,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * Resets a member's connections, and refuses new ones. Each side takes the other for dead, so followers lose their
-   * leader at once.
+   * Resets a member's connections and blocks new ones. Each side sees the other as crashed, so followers lose their
+   * leader immediately.
    */
   isolate(id: MemberId): void {
     this.#isolated.add(id);

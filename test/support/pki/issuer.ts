@@ -27,7 +27,7 @@ export interface Profile {
   readonly pssSaltBytes?: number;
   /** Days from now. Default: -1 to 60. */
   readonly validity?: readonly [number, number];
-  /** It then has no extensions. */
+  /** Creates an X.509 version 1 certificate, which has no extensions. */
   readonly isVersion1?: boolean;
   readonly isCa?: boolean | undefined;
   readonly pathLength?: number;
@@ -110,12 +110,12 @@ export function issueCa(commonName: string, profile: Partial<Profile> = {}, issu
   return issue({ subject: { commonName }, isCa: true, ...profile }, issuer);
 }
 
-/** For a server and client on this machine. */
+/** Issues a certificate that is valid for a server or client on localhost. */
 export function issueLeaf(commonName: string, profile: Partial<Profile>, issuer: Issued | undefined): Issued {
   return issue({ subject: { commonName }, serial: 2n, hosts: ["127.0.0.1", "localhost"], ...profile }, issuer);
 }
 
-/** In DER. */
+/** Returns a DER-encoded certificate revocation list. */
 export function revocationList(issuer: Issued, serials: readonly bigint[]): Buffer {
   const now = time(new Date());
   return signed(issuer.privateKey, {}, (algorithm) => [

@@ -19,7 +19,7 @@ export interface TestCertificate {
 }
 
 export interface CertificateNames {
-  /** OpenSSL's syntax. Default: that of a server and client on this machine. */
+  /** The subject alternative names, in OpenSSL's syntax. Defaults to 127.0.0.1 and localhost. */
   readonly san?: string;
   readonly days?: number;
   /** Default: a random one. */
@@ -49,7 +49,7 @@ export class TestAuthority {
     writeFileSync(this.file("crl.cnf"), CRL_CONFIG);
   }
 
-  /** An intermediate CA that this one has signed. With "CA:false" it is an impostor. */
+  /** Creates an intermediate CA signed by this one. With "CA:false", its certificate is not valid for a CA. */
   intermediate(constraints = "CA:true"): TestAuthority {
     const signed = this.issue("intermediate", { san: `DNS:none\nbasicConstraints=critical,${constraints}` });
     const authority = new TestAuthority();

@@ -2,9 +2,9 @@
 
 export interface PemStyle {
   readonly name: string;
-  /** Go's encoding/pem reads all blocks. */
+  /** Whether Go's encoding/pem reads all blocks in this style. */
   readonly isReadByGo: boolean;
-  /** Each block ends with a newline. */
+  /** Joins blocks, each of which ends with a newline, into a file. */
   readonly join: (blocks: readonly string[]) => Buffer;
 }
 

@@ -13,7 +13,7 @@ export function callWith(url: string, certificates: CallerCertificates): void {
   byOrigin.set(new URL(url).origin, certificates);
 }
 
-/** Empty for an address without TLS. */
+/** Returns the certificates to present to `url`, or an empty object if it does not use TLS. */
 export function certificatesFor(url: string): Partial<CallerCertificates> {
   return byOrigin.get(new URL(url).origin) ?? {};
 }

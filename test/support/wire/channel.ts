@@ -1,10 +1,10 @@
-// A thin gRPC client over node:http2: bytes in, bytes out, and the status. It costs less than the servers that it
-// measures and hides nothing: no retries, no reconnecting.
+// A minimal gRPC client over node:http2 that exchanges raw bytes and reports the status. It has low overhead, and never
+// retries or reconnects, so tests see every failure.
 import http2 from "node:http2";
 import { certificatesFor } from "./certificates.ts";
 
 /**
- * The response to a unary call. If `origin` is "connection", the server didn't answer, so the outcome of a write is
+ * The response to a unary call. If `origin` is "connection", the server didn't respond, so the outcome of a write is
  * unknown.
  */
 export type Answer =

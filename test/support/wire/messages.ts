@@ -180,11 +180,11 @@ const SCHEMAS = {
   AuthRoleGrantPermissionRequest: { name: [1, "string"], perm: [2, "Permission"] },
   AuthRoleRevokePermissionRequest: { role: [1, "string"], key: [2, "bytes"], range_end: [3, "bytes"] },
   Permission: { permType: [1, "enum"], key: [2, "bytes"], range_end: [3, "bytes"] },
-  // Several requests of the Auth service have these fields, and most of its responses.
+  // Shared by several Auth requests and most Auth responses, which have identical fields.
   AuthEmptyRequest: {},
   AuthNameRequest: { name: [1, "string"] },
   AuthResponse: { header: [1, "ResponseHeader"] },
-  // The response to each of these calls, apart from the added member.
+  // The response to MemberAdd, MemberRemove and MemberPromote. Only the header is declared.
   MembersResponse: { header: [1, "ResponseHeader"] },
   MemberListResponse: { header: [1, "ResponseHeader"], members: [2, "Member", "repeated"] },
 } as const satisfies Readonly<Record<string, Readonly<Record<string, Field>>>>;
@@ -212,8 +212,8 @@ type TypeOf<F> = F extends readonly [number, infer Kind, "repeated"]
     : never;
 
 /**
- * A message: only the fields that are on the wire. Bytes are texts with one character a byte (latin1), so that they can
- * be written as literals and printed.
+ * A message with only the fields that are on the wire. Bytes are represented as latin1 strings, so that they can be
+ * written as literals and printed.
  */
 export type Message<Name extends MessageName> = { readonly [F in keyof Schemas[Name]]?: TypeOf<Schemas[Name][F]> };
 

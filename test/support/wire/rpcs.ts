@@ -19,7 +19,7 @@ export const RPCS = {
     request: "LeaseRevokeRequest",
     response: "LeaseRevokeResponse",
   },
-  // A stream; with one message and its end it is a unary call.
+  // A streaming RPC, which behaves like a unary call if the client sends one message and closes the stream.
   LeaseKeepAlive: {
     path: "/etcdserverpb.Lease/LeaseKeepAlive",
     request: "LeaseKeepAliveRequest",
@@ -106,7 +106,7 @@ export type Rpc = keyof typeof RPCS;
 export type RequestOf<R extends Rpc> = Message<(typeof RPCS)[R]["request"]>;
 export type ResponseOf<R extends Rpc> = Message<(typeof RPCS)[R]["response"]>;
 
-/** The answer of a call, decoded. */
+/** The decoded response or the failure of a call. */
 export type RpcAnswer<R extends Rpc> =
   | { readonly ok: true; readonly response: ResponseOf<R> }
   | Extract<Answer, { readonly ok: false }>;

@@ -1,4 +1,5 @@
-// The images that the nodes have. Only today's is built; the others are that one, with other programs mounted into it.
+// The container images available to the fake nodes. Only the current version is built. The other images are emulated by
+// mounting different programs into it.
 import assert from "node:assert/strict";
 import path from "node:path";
 import packageJson from "../../../../package.json" with { type: "json" };

@@ -1,4 +1,4 @@
-// A stand-in for the kubelets of all nodes. It runs the pods that the scheduler has placed, from the built image, and
+// A fake kubelet that serves all nodes. It runs the pods that the scheduler has placed, from the built image, and
 // serves their logs.
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -19,7 +19,7 @@ interface KubeletOptions extends NodeParts {
 
 export class Kubelet implements AsyncDisposable {
   readonly #options: KubeletOptions;
-  /** By the pod's uid, in the order of their starts. They stay after the pod is gone, for its log. */
+  /** The workers by pod UID, in start order. They are kept after a pod is deleted, so that its log stays available. */
   readonly #workers = new Map<string, PodWorker>();
   readonly #pods: ReadonlyMap<string, Pod>;
   readonly #server: https.Server;
@@ -61,7 +61,7 @@ export class Kubelet implements AsyncDisposable {
     return pods.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   }
 
-  /** Of all pods that ever ran there. */
+  /** Returns the workers of all pods that have ever run in the namespace. */
   workersIn(namespace: string | undefined): readonly PodWorker[] {
     return [...this.#workers.values()].filter(({ metadata }) => metadata.namespace === namespace);
   }

@@ -13,7 +13,7 @@ import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import type { Image } from "../../image.ts";
 import type { Api, ApiObject } from "../api.ts";
 
-/** The address of this process, which is that of every node and of the name server. */
+/** The address of this process, which also serves as the address of every node and of the DNS server. */
 export const NODE_ADDRESS = "10.1.0.1";
 export const RESOLV_CONF = "/etc/resolv.conf";
 const ENTERED = "KEELSON_TEST_OWN_NETWORK";
@@ -35,8 +35,8 @@ export interface Sandbox extends AsyncDisposable {
 }
 
 /**
- * Restarts this test file in network and mount namespaces of its own, as the same process. It returns only there. Call
- * it before the first test, with the image already built: the build needs the machine's network.
+ * Re-executes this test file in new network and mount namespaces, keeping the PID, and returns only in the re-executed
+ * process. Call it before the first test and after building the image, because the build needs the host's network.
  */
 export function enterOwnNetwork(image: Image): void {
   if (process.env[ENTERED] === String(process.pid)) return;
@@ -61,7 +61,7 @@ export class PodNetwork implements Disposable {
     assert.equal(process.env[ENTERED], String(process.pid), "this changes the network: call enterOwnNetwork first");
     const file = path.join(temporaryDirectory(), "resolv.conf");
     writeFileSync(file, `nameserver ${NODE_ADDRESS}\n`, { mode: 0o644 });
-    // A bridge without an address of its own takes that of a port, and changes it when the port is removed.
+    // A bridge without a fixed MAC address adopts a port's address, and changes it when that port is removed.
     const script = `
       ip link set lo up
       ip link add name pods address 02:00:00:00:00:01 up type bridge

@@ -1,4 +1,4 @@
-// The pods that the stand-in kubelet can run. The schemas are strict: a field that it doesn't implement fails the test.
+// The pods that the fake kubelet can run. The schemas are strict: a field that it doesn't implement fails the test.
 import * as z from "zod";
 import type { ApiObject } from "../api.ts";
 
@@ -11,9 +11,9 @@ export interface Pod extends ApiObject {
   };
 }
 
-/** The scheduler or the API server has acted on it. */
+/** A field that the scheduler or the API server handles, and that the kubelet can ignore. */
 const elsewhere = z.unknown().optional();
-/** Accepted without effect. docs/operate/kubernetes.md lists what the tests therefore can't show. */
+/** A field that is accepted but has no effect. docs/operate/kubernetes.md lists what is therefore untested. */
 const notEnforced = z.unknown().optional();
 
 const keyRef = z.strictObject({ name: z.string(), key: z.string(), optional: z.boolean().default(false) });

@@ -1,4 +1,5 @@
-// The life of one pod on its node: the container's starts, its probes, its status, and its termination.
+// Runs one pod for the fake kubelet: starts and restarts its container, runs its probes, reports its status, and
+// terminates it.
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import * as z from "zod";
@@ -27,9 +28,9 @@ export class PodWorker {
   readonly finished: Promise<void>;
   readonly #spec: PodSpec;
   readonly #parts: NodeParts;
-  /** One for each start. */
+  /** Every container started so far, including init containers and restarts. */
   readonly #containers: Container[] = [];
-  /** unshare exits with 1 when its child gets SIGKILL, so the status doesn't show it. */
+  /** The killed containers. Their exit status does not reveal this, because unshare exits with 1 in that case. */
   readonly #killed = new Set<Container>();
   readonly #terminating = new AbortController();
   readonly #emptyDirs = new Map<string, string>();
@@ -51,7 +52,7 @@ export class PodWorker {
     return this.#containers.map(({ output }) => output).join("--- next container\n") || this.#missing;
   }
 
-  /** As `kubectl exec`, but in a second container with the same network, variables and mounts. */
+  /** Like `kubectl exec`, but in a second container with the same network, variables and mounts. */
   exec(...entrypoint: readonly string[]): Promise<Outcome> {
     return this.#parts.image.run({ ...this.#options, entrypoint, args: [] });
   }
@@ -104,8 +105,8 @@ export class PodWorker {
   }
 
   /**
-   * As a kubelet, it waits for a missing secret or ConfigMap: an uninstall deletes them before the pod. Resolves with
-   * undefined if the pod is terminating.
+   * Starts a container. Like a real kubelet, it waits if a Secret or ConfigMap is missing, which happens because an
+   * uninstall deletes them before the pod. Resolves with undefined if the pod is terminating.
    */
   async #start(spec: ContainerSpec, sandbox: Sandbox): Promise<Container | undefined> {
     const { signal } = this.#terminating;
@@ -197,7 +198,7 @@ async function* verdicts(probe: Probe, url: string, signal: AbortSignal): AsyncG
   }
 }
 
-/** The pod's object was deleted, or another pod has its name now. */
+/** Rethrows the error unless the pod was deleted or replaced by another with the same name. */
 function ignoreIfGone(error: unknown): void {
   const isGone =
     error instanceof ApiError && ([404, 409].includes(error.status) || /metadata\.uid/.test(error.message));

@@ -13,7 +13,7 @@ interface Claim extends ApiObject {
 
 export class Storage {
   readonly #api: Api;
-  /** By the uid of the claim, so a claim that is created again is empty. */
+  /** The volume directories by claim UID, so that a recreated claim is empty. */
   readonly #directories = new Map<string, string>();
 
   constructor(api: Api) {
@@ -40,7 +40,7 @@ export class Storage {
   async #provision({ metadata, spec }: Claim): Promise<void> {
     const { name, namespace, uid, annotations } = metadata;
     if (annotations?.["volume.kubernetes.io/selected-node"] === undefined || this.#directories.has(uid)) return;
-    // As a new file system: it belongs to root, and isn't empty.
+    // Imitate a new file system, which is owned by root and contains lost+found.
     const directory = temporaryDirectory(`keelson-${name}-`);
     chmodSync(directory, 0o755);
     mkdirSync(path.join(directory, "lost+found"), { mode: 0o700 });
