@@ -39,7 +39,7 @@ test("keelson runs from any directory", () => {
   assert.deepEqual({ status, stdout }, { status: 0, stdout: `${version}\n` });
 });
 
-test("keelson runs through a chain of links, absolute and relative", () => {
+test("keelson runs through a chain of absolute and relative symlinks", () => {
   mkdirSync(path.join(workshop, "bin"));
   symlinkSync(path.join(root, "bin", "keelson"), path.join(workshop, "bin", "absolute"));
   symlinkSync(path.join("bin", "absolute"), path.join(workshop, "relative"));
@@ -60,7 +60,7 @@ for (const { words, message } of [
   },
   { words: ["course", "log"], message: "missing required argument 'path'" },
 ]) {
-  test(`keelson ${words.join(" ")} is one clear line and status 2`, () => {
+  test(`keelson ${words.join(" ")} prints a one-line error and exits with status 2`, () => {
     const { status, stdout, stderr } = run(path.join(root, "bin", "keelson"), words);
     assert.deepEqual({ status, stdout, stderr }, { status: 2, stdout: "", stderr: `keelson: ${message}\n` });
   });
@@ -102,7 +102,7 @@ for (const found of ["v20.1.0", "none"]) {
 }
 
 for (const file of ["3700kvstore", "run"]) {
-  test(`a copy of ${file} alone says what it misses and what to do`, () => {
+  test(`a standalone copy of ${file} reports the missing files and suggests a symlink`, () => {
     const copy = path.join(temporaryDirectory(), file);
     cpSync(path.join(root, file), copy);
     const { status, stdout, stderr } = run(copy, ["x"]);
@@ -111,7 +111,7 @@ for (const file of ["3700kvstore", "run"]) {
   });
 }
 
-test("run has the flags of the course's simulator, also through a link", () => {
+test("the run launcher accepts the course simulator's flags, also through a symlink", () => {
   symlinkSync(path.join(root, "run"), path.join(workshop, "run"));
   const { status, stdout } = run(path.join(workshop, "run"), ["--help"]);
   assert.equal(status, 0);
@@ -138,7 +138,7 @@ test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", ()
   assert.match(stdout, /^ran .*src\/cli\/main\.ts --help\n$/);
 });
 
-test("a package asks its Node for the version once, and again when that file has changed or is a shim", () => {
+test("the packaged launcher caches the Node version check, unless the binary changes or is a shim", () => {
   const home = temporaryDirectory();
   cpSync(path.join(root, "bin"), path.join(home, "bin"), { recursive: true });
   const install = (binary: string, seconds: number): void => {
@@ -204,7 +204,7 @@ for (const { change, how } of [
   });
 }
 
-test("get, put, del and txn run from a bundle of their own, and serve from the common one", () => {
+test("get, put, del and txn run from a dedicated bundle, and serve runs from the main bundle", () => {
   const { clone } = bundledClone();
   for (const command of ["get", "put", "del", "txn", "serve"]) {
     const file = run(path.join(clone, "bin", "keelson"), [command]).stdout.trim();
@@ -214,14 +214,14 @@ test("get, put, del and txn run from a bundle of their own, and serve from the c
   }
 });
 
-test("a copy of a clone, whose sources may be others, runs from them", () => {
+test("a copy of a clone ignores the copied bundle and runs from its sources", () => {
   const { clone, ran } = bundledClone();
   const copy = `${clone}-copy`;
   cpSync(clone, copy, { recursive: true, preserveTimestamps: true });
   assert.deepEqual(ran(copy), FROM_SOURCES);
 });
 
-test("the pages are current until one of their sources changes, which leaves the bundle current", async () => {
+test("editing a web source file makes the site build stale, but not the bundle", async () => {
   const { clone, ran } = bundledClone();
   for (const directory of ["web", "dist/site"]) mkdirSync(path.join(clone, directory), { recursive: true });
   for (const file of ["scripts/build-site.ts", "package.json", "web/a.ts"]) writeFileSync(path.join(clone, file), "");
@@ -254,7 +254,7 @@ test("keelson says what to do in a clone that is not set up", () => {
   assert.match(stderr, /^keelson: this clone is not set up yet: run 'npm run setup' in .*\n$/);
 });
 
-test("3700kvstore becomes the replica itself, and a SIGTERM ends it", { timeout: 60_000 }, async () => {
+test("the 3700kvstore launcher execs the replica, so that SIGTERM terminates it", { timeout: 60_000 }, async () => {
   const socket = createSocket("udp4").bind(0, "127.0.0.1");
   await once(socket, "listening");
   const words = [String(socket.address().port), "0000", "0001"];
@@ -274,7 +274,7 @@ test("3700kvstore becomes the replica itself, and a SIGTERM ends it", { timeout:
   }
 });
 
-test("a build of the package removes the old one, but not the pages, which may be in use", async () => {
+test("clean-dist removes the previous package build, but keeps dist/site, which may be in use", async () => {
   const clone = temporaryDirectory();
   const script = path.join(clone, "scripts", "clean-dist.mjs");
   for (const file of [script, path.join(clone, "dist/site/trace.js"), path.join(clone, "dist/library/index.js")])

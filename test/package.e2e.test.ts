@@ -39,12 +39,12 @@ const tarball = installPackage();
 /** For tests in which only a compiler or a linter reads the package. */
 const STATIC = { skip: skipInShortRun };
 
-test("every export can be imported and exports something", () => {
+test("every entry point of the package can be imported and has exports", () => {
   assert.ok(entries.length > 0);
   for (const entry of entries) assert.notEqual(exportedNames(entry).length, 0, entry);
 });
 
-test("the installed program runs a cluster in an empty directory", { timeout: 120_000 }, async () => {
+test("the installed CLI runs a cluster in an empty directory", { timeout: 120_000 }, async () => {
   const directory = path.join(workshop, "empty");
   mkdirSync(directory);
   const ports = await freePortPairs(3);
@@ -76,7 +76,7 @@ test("the installed package exports every value that a release did", () => {
   );
 });
 
-test("the installed checker draws a violation", () => {
+test("the installed checker renders a violation as an HTML timeline", () => {
   const script = `import { checkRecorded, readHistory, timelinePage } from "keelson/checker";
     const { violations } = checkRecorded(readHistory("0 :invoke :read nil\\n0 :ok :read 7").history);
     console.log(timelinePage(violations[0], { title: "stale" }));`;
@@ -84,7 +84,7 @@ test("the installed checker draws a violation", () => {
   assert.match(page, /^<!doctype html>.*class="bar blocked".*read\(\) -&gt; 7/s);
 });
 
-test("what programs import needs no other package, and nothing of the server", () => {
+test("the library bundle works without other packages and without the server bundle", () => {
   const alone = path.join(workshop, "alone");
   const installed = path.join(project, "node_modules", "keelson");
   cpSync(path.join(installed, "dist", "library"), path.join(alone, "dist", "library"), { recursive: true });
@@ -158,7 +158,7 @@ for (const resolution of [NODENEXT, BUNDLER]) {
   );
 }
 
-test("the types of keelson/testing reach none of the server's", STATIC, () => {
+test("the type declarations of keelson/testing import no server types", STATIC, () => {
   const files = typeCheck(['export * from "keelson/testing";\n'], NODENEXT);
   assert.match(files, /keelson\/dist\/.*testing\/simulate\.d\.ts/);
   assert.deepEqual(files.match(/keelson\/dist\/(\w+\/)?(server|db)\/.*|node_modules\/zod\/.*/g), null);
@@ -169,13 +169,13 @@ test("an export that does not exist is a type error", STATIC, () => {
   assert.throws(() => typeCheck([text], NODENEXT), /noSuchExport/);
 });
 
-test("the installed program tells its version and lists its commands", () => {
+test("the installed CLI prints its version and lists its commands", () => {
   assert.equal(run(program, ["--version"], workshop), `${packageJson.version}\n`);
   assert.match(run(program, ["--help"], workshop), /^ {2}course\b/m);
   assert.notEqual(readdirSync(path.join(workshop, "cache", "keelson")).length, 0, "compiled code is kept");
 });
 
-test("the installed program runs a config with the installed replica", () => {
+test("the installed CLI runs a course config with the installed replica", () => {
   const benchmarks = {
     total_msgs: [400, 500, 600],
     failures: [1, 2, 3],
@@ -190,12 +190,12 @@ test("the installed program runs a config with the installed replica", () => {
   assert.match(readFileSync(path.join(project, "r.json"), "utf8"), /short/);
 });
 
-test("the installed program simulates seeds in worker processes", () => {
+test("the installed CLI simulates seeds in worker processes", () => {
   const printed = run(program, ["simulate", "--seeds", "1..2"], project);
   assert.match(printed, /^seeds 1\.\.2: 2 runs, none failed/);
 });
 
-test("the example of three nodes, as shipped, elects, replicates and reads", () => {
+test("the packaged three-nodes example elects a leader, replicates and serves reads", () => {
   const shipped = path.join(project, "node_modules", "keelson", "examples", "three-nodes.ts");
   copyFileSync(shipped, path.join(project, "three-nodes.ts"));
   const printed = run("node", ["three-nodes.ts"], project);
@@ -205,7 +205,7 @@ test("the example of three nodes, as shipped, elects, replicates and reads", () 
   for (const id of ["a", "b", "c"]) assert.ok(printed.includes(`${id} has applied: hello`), printed);
 });
 
-test("the README's program runs its job in the first run only", () => {
+test("the README example runs its job only on the first run", () => {
   const readme = readFileSync(path.join(ROOT, "README.md"), "utf8");
   const [, code = ""] = /^```ts\n(.*?)^```/ms.exec(readme) ?? [];
   writeFileSync(path.join(project, "hello.ts"), code);
@@ -213,7 +213,7 @@ test("the README's program runs its job in the first run only", () => {
   assert.equal(run("node", ["hello.ts"], project), "");
 });
 
-test("the example service runs where it is installed", async () => {
+test("the example service runs from the installed package", async () => {
   const ports = await freePortPairs(3);
   const words = ["node_modules/keelson/examples/service/start.js", `--ports=${ports}`];
   const service = new RunningProgram("node", words, { cwd: project, env, inheritsEnv: false });
@@ -226,7 +226,7 @@ test("the example service runs where it is installed", async () => {
   }
 });
 
-test("the code on the page of the core type-checks", STATIC, () => {
+test("the code blocks in the Raft reference type-check", STATIC, () => {
   const page = readFileSync(path.join(project, "node_modules", "keelson", "docs", "reference/raft.md"), "utf8");
   const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code ?? "");
   assert.ok(blocks.length >= 4);
@@ -240,7 +240,7 @@ test("the examples of keelson/testing, as shipped, type-check", STATIC, () => {
   typeCheck([imports.join("")], NODENEXT);
 });
 
-test("the package holds its docs and examples, but no sources, tests or tools", () => {
+test("the package contains its docs and examples, but no sources, tests or tools", () => {
   const files = readdirSync(path.join(project, "node_modules", "keelson"), { recursive: true, encoding: "utf8" });
   assert.ok(files.includes(path.join("dist", "LICENSES.txt")));
   assert.ok(files.includes(path.join("docs", "reference/raft.md")));
@@ -285,13 +285,12 @@ test("no installed package has an install script, and lmdb's binaries have the v
   assert.match(readFileSync(path.join(dist, "keelson.cdx.json"), "utf8"), /"pkg:npm\/lmdb@/);
 });
 
-test("publint finds nothing", STATIC, () => {
+test("publint reports no problems in the package", STATIC, () => {
   assert.match(run("publint", ["run", "--strict", tarball], ROOT), /All good/);
 });
 
-test("are-the-types-wrong finds nothing", STATIC, () => {
-  // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it
-  // fail.
+test("are-the-types-wrong reports no problems in the package", STATIC, () => {
+  // The package is ESM-only, so older resolution modes are not checked. attw fails if it finds a problem.
   const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], ROOT);
   for (const entry of entries) assert.ok(report.includes(`"${entry}"`), `${entry} is not in the report:\n${report}`);
 });

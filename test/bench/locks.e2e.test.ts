@@ -9,7 +9,7 @@ import { ROOT } from "../support/repository.ts";
 import { runProgram } from "../support/run-program.ts";
 import { skipWithout } from "../support/system-programs.ts";
 
-describe("the comparison of locks", { skip: skipWithout("redis-server"), concurrency: true }, () => {
+describe("lock benchmark", { skip: skipWithout("redis-server"), concurrency: true }, () => {
   // The third setup differs from the second only when servers restart.
   for (const setup of SETUPS.slice(0, 2)) {
     test(`${setup.name}: only the guard stops a stale write, and a killed holder's locks become free`, async () => {
@@ -25,7 +25,7 @@ describe("the comparison of locks", { skip: skipWithout("redis-server"), concurr
     });
   }
 
-  test("only servers that don't sync forget a lock, and only if a majority restarts", async () => {
+  test("a restart loses a lock only if the servers don't sync and a majority of them restarts", async () => {
     const command = [path.join(ROOT, "bench/locks/main.ts"), "--only=restart", "--rounds=1"];
     const { status, stdout, stderr } = await runProgram(process.execPath, command, { timeoutMs: 300_000 });
     assert.equal(status, 0, stderr);

@@ -13,7 +13,7 @@ import { useRows } from "../../bench/peer/use-rows.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 
-test("the program's puts reach a bucket of NATS with three replicas in files", {
+test("the NATS benchmark writes to a file-backed bucket with three replicas", {
   skip: skipWithoutNats(),
 }, async () => {
   await using nats = await startNats();
@@ -26,7 +26,7 @@ test("the program's puts reach a bucket of NATS with three replicas in files", {
   await eventually("a replica has the value", async () => (await nats.bucket.get("bench/0"))?.length === 256);
 });
 
-test("with delayed links, a put and the probe each take at least the round trip", async () => {
+test("with delayed links, a put and the latency probe each take at least the round-trip time", async () => {
   await using links = new DelayedLinks(50);
   await using cluster = await links.startCluster({ product: "keelson", size: 3 });
   const [{ p50 }, roundTripMs] = await eventually("a put succeeds", async () => {
@@ -37,7 +37,7 @@ test("with delayed links, a put and the probe each take at least the round trip"
   assert.ok(roundTripMs >= 50, `the probe took ${roundTripMs} ms`);
 });
 
-test("the floor acknowledges a record when the leader and a follower have written it", async () => {
+test("the benchmark baseline acknowledges a record after the leader and a follower have written it", async () => {
   await using floor = await Floor.start();
   const { operations } = await floor.measure(0.02);
   const recordsOf = (log: string): number =>
@@ -47,7 +47,7 @@ test("the floor acknowledges a record when the leader and a follower have writte
   assert.equal(Math.max(recordsOf("follower-1"), recordsOf("follower-2")), operations);
 });
 
-test("the rows of a store in use run, at a hundredth of their sizes", async () => {
+test("the application benchmark workloads run at 1% of their normal size", async () => {
   await using cluster = await Cluster.start({ product: "keelson" });
   for (const { name, measure } of useRows(0.02)) {
     const [[, perSecond = 0] = []] = await measure(cluster);

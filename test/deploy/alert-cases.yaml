@@ -3,7 +3,7 @@ rule_files: [../../deploy/prometheus/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: a member that is down, but not one that restarts or belongs to another job
+  - name: KeelsonMemberDown fires for a member that is down, but not for one that restarts or belongs to another job
     interval: 1m
     input_series:
       - series: 'up{job="keelson", instance="a"}'
@@ -21,7 +21,7 @@ tests:
             exp_annotations:
               summary: "a is not responding to Prometheus."
 
-  - name: two members of three, but not one; each namespace counts alone
+  - name: KeelsonMajorityDown fires when two of three members in a namespace are down, but not one
     interval: 1m
     input_series:
       - series: 'up{job="keelson", instance="a", namespace="prod"}'
@@ -43,7 +43,7 @@ tests:
             exp_annotations:
               summary: "At least half of the members of keelson are not responding to Prometheus."
 
-  - name: a member without a leader, but not an election
+  - name: KeelsonNoLeader fires for a member without a leader, but not during a brief election
     interval: 1m
     input_series:
       - series: 'etcd_server_has_leader{job="keelson", instance="a"}'
@@ -59,7 +59,7 @@ tests:
             exp_annotations:
               summary: "a has no leader, so it serves no writes and no linearizable reads."
 
-  - name: a peer that has disconnected
+  - name: KeelsonPeerUnreachable fires for a peer that has disconnected
     interval: 1m
     input_series:
       - series: 'etcd_network_known_peers{job="keelson", instance="a", Remote="b0"}'
@@ -79,7 +79,7 @@ tests:
             exp_annotations:
               summary: "a has no connection to member c0."
 
-  - name: an election per minute, but not a rolling restart
+  - name: KeelsonFrequentElections fires for an election per minute, but not for a rolling restart
     interval: 1m
     input_series:
       - series: 'etcd_server_leader_changes_seen_total{job="keelson", instance="a"}'
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: "The leader of keelson changed more than 6 times in 15 minutes."
 
-  - name: failures of the server, but not those of clients or streams
+  - name: KeelsonFailingRequests fires for server errors, but not for client errors or streams
     interval: 1m
     input_series:
       - series: 'grpc_server_handled_total{job="keelson", instance="a", grpc_type="unary", grpc_code="OK"}'
@@ -117,7 +117,7 @@ tests:
             exp_annotations:
               summary: "a fails more than 5 % of its requests."
 
-  - name: 5 % of slow syncs, but not 0.5 %
+  - name: KeelsonSlowDisk fires if 5 % of syncs are slow, but not 0.5 %
     interval: 1m
     input_series:
       - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="a", le="0.128"}'
@@ -141,7 +141,7 @@ tests:
             exp_annotations:
               summary: "a has a 99th percentile WAL fsync latency above 250 ms."
 
-  - name: 5 % of slow round trips, but not 0.5 %
+  - name: KeelsonSlowPeer fires if 5 % of round trips are slow, but not 0.5 %
     interval: 1m
     input_series:
       - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="b0", le="0.1024"}'
@@ -165,7 +165,7 @@ tests:
             exp_annotations:
               summary: "a has a 99th percentile round-trip time above 200 ms to member b0."
 
-  - name: a store at 81 % of its quota and of its memory, but not at 79 %
+  - name: the quota and memory alerts fire at 81 % usage, but not at 79 %
     interval: 1m
     input_series:
       - series: 'keelson_quota_used_ratio{job="keelson", instance="a"}'
@@ -188,7 +188,7 @@ tests:
             exp_annotations:
               summary: "The keys of a exceed 80 % of the key memory limit."
 
-  - name: a volume with 19 % free space, but not with 21 %, and not a large disk that has space for the quota
+  - name: KeelsonDiskAlmostFull fires at 19 % free space, but not at 21 % or if the quota still fits
     interval: 1m
     input_series:
       - { series: 'keelson_disk_free_bytes{job="keelson", instance="a"}', values: 21e7x5 19e7x5 }
@@ -206,7 +206,7 @@ tests:
             exp_annotations:
               summary: "The data volume of a has less than 20 % free space."
 
-  - name: one alert for the NOSPACE alarm that all members report
+  - name: KeelsonNoSpace fires once for a NOSPACE alarm that all members report
     interval: 1m
     input_series:
       - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="b0", alarm_type="NOSPACE"}'
@@ -224,7 +224,7 @@ tests:
             exp_annotations:
               summary: "Member b0 of keelson is out of space. If its disk is full, enlarge the volume. Otherwise, delete keys and compact, or raise the quota or memory limit."
 
-  - name: the CORRUPT alarm, but not another
+  - name: KeelsonCorrupt fires only for the CORRUPT alarm
     interval: 1m
     input_series:
       - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="c0", alarm_type="CORRUPT"}'
@@ -240,7 +240,7 @@ tests:
             exp_annotations:
               summary: "The members of keelson have different data. The alarm names member c0."
 
-  - name: a certificate that expires after 14 days and 5 minutes
+  - name: KeelsonCertificateExpiring fires 14 days before a certificate expires
     interval: 1m
     input_series:
       - series: 'keelson_certificate_expiry_timestamp_seconds{job="keelson", instance="a", file="a.crt"}'
@@ -269,7 +269,7 @@ tests:
               summary: "A follower of a needs another snapshot, because the writes during its catch-up exceeded the log's size limit."
       - { alertname: KeelsonCatchUpOverrun, eval_time: 50m, exp_alerts: [] }
 
-  - name: a new refusal, but not an old one
+  - name: KeelsonRefusingConnections fires only for recently rejected connections
     interval: 1m
     input_series:
       - series: 'keelson_refused_connections_total{job="keelson", instance="a"}'
@@ -283,7 +283,7 @@ tests:
             exp_annotations:
               summary: "a is rejecting connections because it has reached its open file limit."
 
-  - name: all members have left service discovery, but not one of them, and not for a moment
+  - name: KeelsonMembersGone fires only if all members stay absent from service discovery
     interval: 1m
     input_series:
       - series: 'up{job="keelson", instance="a", namespace="prod"}'
@@ -301,7 +301,7 @@ tests:
             exp_annotations:
               summary: "Prometheus no longer finds any member of keelson."
 
-  - name: backups that fail, never succeeded or are suspended, but not weekly ones or those of another application
+  - name: KeelsonBackupsStopped fires for failing or suspended backups, but not for weekly or unrelated ones
     interval: 1m
     input_series:
       - series: 'kube_cronjob_created{namespace="n", cronjob="failing-keelson-backup"}'
@@ -353,7 +353,7 @@ tests:
             exp_annotations:
               summary: "The CronJob suspended-backup has not succeeded for more than 12 hours."
 
-  - name: two cluster ids in one namespace, of which one member has noticed it
+  - name: the cluster conflict alerts fire for two cluster IDs in one namespace
     interval: 1m
     input_series:
       - series: 'keelson_cluster_info{job="keelson", namespace="prod", instance="a", cluster_id="1"}'
@@ -384,7 +384,7 @@ tests:
             exp_annotations:
               summary: "b is not ready because another cluster lists it as a member."
 
-  - name: a member that was replaced for damage, until the day is over
+  - name: KeelsonMemberRepaired fires while a member has recent corruption repairs
     interval: 1m
     input_series:
       - series: 'keelson_recent_repairs{job="keelson", instance="a"}'
@@ -399,7 +399,7 @@ tests:
               summary: "a was replaced because of corruption, 2 of at most 3 times in 24 hours."
       - { alertname: KeelsonMemberRepaired, eval_time: 3m, exp_alerts: [] }
 
-  - name: a repair of the membership, also before the first sample, but not a compaction or a gap in the samples
+  - name: KeelsonMembershipRepaired fires even in the first sample, but not for a compaction or a scrape gap
     interval: 1m
     input_series:
       - series: 'keelson_repairs_total{job="keelson", instance="a", kind="dead-voter"}'
@@ -421,7 +421,7 @@ tests:
               summary: "b changed the membership in an automatic repair of kind member-replaced."
       - { alertname: KeelsonMembershipRepaired, eval_time: 158m, exp_alerts: [] }
 
-  - name: members that need an operator, and one that waits long for changing causes, but not a short wait
+  - name: the join alerts fire for blocked members and long waits with changing causes, but not for short waits
     interval: 1m
     input_series:
       - series: 'keelson_member_waiting{job="keelson", instance="a", cause="forked"}'
@@ -462,7 +462,7 @@ tests:
             exp_annotations:
               summary: "d has been waiting to join its cluster for 10 minutes."
 
-  - name: large directories that were moved aside, but not small ones
+  - name: KeelsonMovedAsideLarge fires only for large quarantined directories
     interval: 1m
     input_series:
       - series: 'keelson_moved_aside_bytes{job="keelson", instance="a"}'

@@ -41,7 +41,7 @@ interface Series {
   readonly labels: ReadonlyMap<string, string>;
 }
 
-test("promtool accepts the rules, and their cases pass", { skip: skipWithout("promtool") }, async () => {
+test("promtool accepts the alerting rules, and their test cases pass", { skip: skipWithout("promtool") }, async () => {
   for (const words of [
     ["check", "rules", "--lint-fatal", RULES],
     ["test", "rules", CASES],
@@ -51,7 +51,7 @@ test("promtool accepts the rules, and their cases pass", { skip: skipWithout("pr
   }
 });
 
-test("every alert has a case in which it fires, one in which it is quiet, and a row in the manual", () => {
+test("every alert has a firing test case, a non-firing test case, and an entry in the manual", () => {
   const caseSchema = z.object({ alertname: z.string(), exp_alerts: z.array(z.unknown()) });
   const cases = z
     .object({ tests: z.array(z.object({ alert_rule_test: z.array(caseSchema) })) })
@@ -66,7 +66,7 @@ test("every alert has a case in which it fires, one in which it is quiet, and a 
   assert.deepEqual(new Set(manual.match(/\bKeelson[A-Z]\w+/g)), names);
 });
 
-test("a member serves every metric, label and label value of the rules", async () => {
+test("a member exports every metric, label and label value that the alerting rules use", async () => {
   await using cluster = await Cluster.create({ product: "keelson", size: 3, secure: true });
   const urls = (await freePorts(cluster.members.length)).map((port) => `http://127.0.0.1:${port}`);
   for (const [index, url] of urls.entries()) cluster.member(index).addFlags("--listen-metrics-urls", url);

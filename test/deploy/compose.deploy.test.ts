@@ -59,7 +59,7 @@ describe("compose.yaml", { skip: skipWithout("docker-compose") }, () => {
     );
   });
 
-  test("draws a secret for each project, and keeps it", { skip: skipWithoutImage() }, async () => {
+  test("each Compose project generates and keeps its own secret", { skip: skipWithoutImage() }, async () => {
     const image = await buildImage();
     await using project = new Project(image);
     await using other = new Project(image);
@@ -69,7 +69,7 @@ describe("compose.yaml", { skip: skipWithout("docker-compose") }, () => {
     assert.notEqual(await other.drawSecret(), secret);
   });
 
-  test("forms a cluster, and a member that lost its volume comes back", { skip: skipWithoutImage() }, async () => {
+  test("Compose forms a cluster, and a member with a lost volume rejoins", { skip: skipWithoutImage() }, async () => {
     await using project = new Project(await buildImage());
     await project.connect();
     await project.drawSecret();

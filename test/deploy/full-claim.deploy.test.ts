@@ -10,7 +10,7 @@ import { runKeelson, runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { skipWithoutImage } from "./image.ts";
 
-test("--make-room deletes the oldest snapshots, and none if that can't help", {
+test("snapshot save --make-room deletes the oldest snapshots, but none if that would not free enough space", {
   skip: skipWithoutImage(),
 }, async () => {
   await using cluster = await Cluster.start({ product: "keelson" });

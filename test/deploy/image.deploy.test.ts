@@ -13,7 +13,7 @@ const DATA = "/var/lib/keelson";
 
 let image: Image;
 
-describe("the image", { skip: skipWithoutImage() }, () => {
+describe("container image", { skip: skipWithoutImage() }, () => {
   before(async () => {
     image = await buildImage();
   });
@@ -23,7 +23,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     assert.ok(image.compressedBytes < 70_000_000, `${image.compressedBytes} bytes`);
   });
 
-  test("has no program but Node and Keelson, and its user owns only the data directory", () => {
+  test("the image contains no executables except Node and Keelson, and its user owns only the data directory", () => {
     const files = globSync("**", { cwd: image.root }).sort();
     const where = (holds: (stats: { mode: number; uid: number; isFile(): boolean }) => boolean): string[] =>
       files.filter((file) => holds(lstatSync(path.join(image.root, file))));
@@ -47,7 +47,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     );
   });
 
-  test("has the licenses of its parts", () => {
+  test("the image includes the licenses of its components", () => {
     for (const [file, text] of [
       ["opt/keelson/LICENSE", /Apache License/],
       ["opt/keelson/dist/LICENSES.txt", /^commander .*^preact .*Open Font License/ms],
@@ -74,14 +74,14 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     assert.equal(await beside(second, ["get", "greeting"]), "greeting\nhello\n");
   });
 
-  test("runs the member of docs/operate/install.md", async () => {
+  test("the image runs the serve command from docs/operate/install.md", async () => {
     const { text } = new Section("install", "Run the image").next();
     const args = /keelson (serve .*)/.exec(text.replaceAll(/\\\n */g, ""))?.[1]?.split(" ") ?? assert.fail(text);
     await using member = await serve({ args, mounts: [{ source: image.newVolume(), target: DATA }] });
     assert.equal(await beside(member, ["put", "greeting", "hello"]), "OK\n");
   });
 
-  test("saves and restores a backup, hashes passwords, and serves the cluster page", async () => {
+  test("the image saves and restores a backup, hashes passwords, and serves the web UI", async () => {
     await using member = await serve();
     const mounts = [{ source: image.newVolume(), target: DATA }];
     await beside(member, ["put", "greeting", "hello"]);
@@ -102,7 +102,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     assert.deepEqual(files.trim().split("\n").sort(), ["cluster.css 200", "cluster.js 200", "style.css 200"]);
   });
 
-  test("simulates with several workers", async () => {
+  test("the image runs `simulate` with several workers", async () => {
     const { status, stdout, stderr } = await image.run({
       args: ["simulate", "--seeds", "1..2", "--jobs", "2", "--json"],
     });
@@ -135,7 +135,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
   });
 
   describe("in a memory cgroup", { skip: skipWithoutCgroups() }, () => {
-    test("the heap gets half of the limit", async () => {
+    test("the V8 heap limit is half of the cgroup's memory limit", async () => {
       for (const limitMib of [192, 12_288]) {
         await using cgroup = new MemoryCgroup(limitMib * MIB);
         const entrypoint = ["node", "--print", `v8.getHeapStatistics().heap_size_limit / ${MIB}`];
@@ -152,7 +152,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
       assert.match(stderr, /raise the memory of the container or machine from 160 to at least 192 MiB\n$/);
     });
 
-    test("a member that fills 192 MiB refuses writes, is not killed, and starts again", async () => {
+    test("a member at its 192 MiB memory limit rejects writes, is not OOM-killed, and can restart", async () => {
       await using cgroup = new MemoryCgroup(192 * MIB);
       const options = { mounts: [{ source: image.newVolume(), target: DATA }], cgroup: cgroup.directory };
       const fill = `

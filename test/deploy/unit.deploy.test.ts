@@ -39,7 +39,7 @@ test("systemd rates the unit's exposure at 2.0 or less", { skip: skipWithout("sy
   assert.ok(Number(exposure) <= 2, report);
 });
 
-test("the unit waits for the disk of its data, and with the manual's drop-in for that of its log", {
+test("the systemd unit waits for the data mount, and with the documented drop-in also for the WAL mount", {
   skip: skipWithout("systemd-analyze"),
 }, () => {
   const directory = temporaryDirectory();

@@ -54,7 +54,7 @@ function anchorsIn(page: string): string[] {
   return [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
 }
 
-test("every link between the pages leads to a file of the package, and to a heading of it", () => {
+test("every link in the manual points to a packaged file and an existing heading", () => {
   const shipped = ["README.md", "LICENSE", ...JSON.parse(read("package.json")).files];
   for (const page of pages) {
     const text = read(page).replaceAll(/```.*?```/gs, "");
@@ -90,7 +90,7 @@ test("every manual page and anchor that the code, deployment files and examples 
   assert.deepEqual(broken, []);
 });
 
-test("the manual's first page lists every other", () => {
+test("the manual's index links to every page", () => {
   const others = globSync("**/*.md", { cwd: path.join(root, "docs"), exclude: ["README.md"] });
   assert.deepEqual(
     others.filter((page) => !read("docs/README.md").includes(`](${page})`)),
@@ -98,11 +98,11 @@ test("the manual's first page lists every other", () => {
   );
 });
 
-test("the generated pages are those of the code", () => {
+test("the generated reference pages are up to date", () => {
   for (const [file, text] of REFERENCE_PAGES) assert.ok(read(file) === text, `${file} is outdated; run npm run fix`);
 });
 
-test("every source file that a page names exists", () => {
+test("every source file that the manual mentions exists", () => {
   const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/**", "examples/**"], { cwd: root });
   for (const page of pages.filter((name) => name !== "CHANGELOG.md")) {
     const named = read(page)
@@ -142,7 +142,7 @@ test("docs/internals/dependencies.md gives a reason for exactly the packages of 
   }
 });
 
-test("each folder of test/ mirrors one of the product, or docs/internals/testing.md explains it", () => {
+test("each folder of test/ mirrors a source folder, or is explained in docs/internals/testing.md", () => {
   const page = read("docs/internals/testing.md");
   const isExplained = (folder: string): boolean =>
     [folder, `src/${folder}`].some((one) => existsSync(path.join(root, one))) || page.includes(`\`test/${folder}/\``);

@@ -41,7 +41,7 @@ async function grantedTtlOf(client: Client, prefix: string): Promise<number | un
   return kv && (await client.leaseTime(kv.lease)).grantedTtlSeconds;
 }
 
-test("the app of the README counts views", async (t) => {
+test("the Express example app from the README counts page views", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const urlOf = (name: string) => import.meta.resolve(name.replace("./", "../../examples/express/"));
   const [, code = ""] =
@@ -56,7 +56,7 @@ test("the app of the README counts views", async (t) => {
   assert.deepEqual([text, headers.get("x-ratelimit-remaining")], ["2", "98"]);
 });
 
-test("two apps share a session, which a request extends and a logout ends", async (t) => {
+test("two Express apps share a session, which a request extends and a logout destroys", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const [one, other] = [await serve(t, createApp(client)), await serve(t, createApp(testbed.client()))];
@@ -88,7 +88,7 @@ test("a session expires with its cookie, even if that has expired already", asyn
   await eventually("the session expires", async () => (await client.get("sessions/", { prefix: true })).count === 0);
 });
 
-test("two apps share a limit, which tells when to retry, and spares failed requests if asked to", async (t) => {
+test("two Express apps share a rate limit, which sets Retry-After and honors skipFailedRequests", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const one = await serve(t, createApp(client, { limits: { windowMs: 900_000 } }));
@@ -109,7 +109,7 @@ test("two apps share a limit, which tells when to retry, and spares failed reque
   assert.equal(await grantedTtlOf(client, "hits/"), 900);
 });
 
-test("a store's error fails the request, unless the limiter may pass it", async (t) => {
+test("a store error fails the Express request, unless the rate limiter has passOnStoreError", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   t.mock.method(console, "error", () => {});
   const client = testbed.client();
@@ -142,7 +142,7 @@ test("in Chromium, the page after a redirect sees the login or logout, even if w
   }
 });
 
-test("the writes of a session take effect in the order of their calls", async () => {
+test("session store writes take effect in call order", async () => {
   await using testbed = await Testbed.start(inMemory);
   const store = promisedSessions(testbed.client());
   const large = { cookie: {}, text: "x".repeat(200_000) };
@@ -151,7 +151,7 @@ test("the writes of a session take effect in the order of their calls", async ()
   assert.equal(await store.get("id"), undefined);
 });
 
-test("touches don't undo another worker's concurrent change", async () => {
+test("session touches don't undo another worker's concurrent change", async () => {
   await using testbed = await Testbed.start(inMemory);
   const [one, other] = [promisedSessions(testbed.client()), promisedSessions(testbed.client())];
   const older = { cookie: {}, step: 1 };
@@ -176,7 +176,7 @@ function storeWithConflict(client: Client, interfere: () => Promise<unknown>) {
   return promisedSessions(client);
 }
 
-test("a touch doesn't undo a logout between its read and its commit", async () => {
+test("a session touch doesn't undo a logout between its read and its commit", async () => {
   await using testbed = await Testbed.start(inMemory);
   const other = promisedSessions(testbed.client());
   await other.set("id", { cookie: {} });
@@ -186,7 +186,7 @@ test("a touch doesn't undo a logout between its read and its commit", async () =
 
 const sessionLasting = (seconds: number) => ({ cookie: { originalMaxAge: 1000 * seconds, expires: new Date() } });
 
-test("a touch that lengthens maxAge takes effect after a conflict", async () => {
+test("a session touch that lengthens maxAge takes effect after a write conflict", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const other = promisedSessions(testbed.client());
@@ -230,7 +230,7 @@ for (const [name, cookie] of Object.entries({
   });
 }
 
-test("a touch extends the cookie's expiry time, and a cookie without one gets none", async (t) => {
+test("a session touch extends the cookie's expiry time, but adds none to a cookie without one", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const store = promisedSessions(testbed.client());
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
@@ -243,7 +243,7 @@ test("a touch extends the cookie's expiry time, and a cookie without one gets no
   assert.equal((await store.get("browser")).cookie.expires, null);
 });
 
-test("a decrement neither starts a window nor leaves a negative count", async () => {
+test("a rate limit decrement neither starts a window nor leaves a negative count", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const store = hitCounter(client);

@@ -44,7 +44,7 @@ class Service implements AsyncDisposable {
 
   /** Repeats a request until it succeeds, and returns the response's body. */
   request(name: string, route: string, options?: RequestInit): Promise<string> {
-    return eventually(`${name} answers ${route}`, async () => {
+    return eventually(`${name} responds to ${route}`, async () => {
       const response = await fetch(`http://127.0.0.1:${this.#portOf(name)}${route}`, options);
       const body = await response.text();
       return response.ok && body;
@@ -90,13 +90,13 @@ class Service implements AsyncDisposable {
   }
 
   #portOf(name: string): number {
-    return this.#ports[NAMES.indexOf(name)] ?? assert.fail(`no copy ${name}`);
+    return this.#ports[NAMES.indexOf(name)] ?? assert.fail(`no instance ${name}`);
   }
 }
 
 const otherThan = (name: string): string => NAMES.find((other) => other !== name) ?? assert.fail();
 
-test("the example service survives the death of each copy, and a paused leader", async () => {
+test("the example service survives a crash of each instance, and a paused leader", async () => {
   await using service = new Service(await freePortPairs(3));
   await service.program.prints("Ctrl-C stops everything");
   const first = await service.heartbeatAfter(0, "a");
@@ -127,7 +127,7 @@ test("the example service survives the death of each copy, and a paused leader",
   assert.deepEqual(reports, [...new Set(reports)], program.output);
 
   const heartbeats = await service.storedHeartbeats();
-  assert.ok(new Set(heartbeats.map(({ leader }) => leader)).size > 1, "the duty moved");
+  assert.ok(new Set(heartbeats.map(({ leader }) => leader)).size > 1, "leadership must have moved");
   const turns = heartbeats.map(({ revision }) => revision);
   for (const { revision } of [first, second, third]) assert.ok(turns.includes(revision));
   assert.deepEqual(

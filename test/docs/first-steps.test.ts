@@ -7,7 +7,7 @@ import { freePortPairs } from "../support/cluster/ports.ts";
 import { KEELSON, ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-test("npm start runs a cluster whose members all have what one was given", async () => {
+test("npm start runs a cluster that replicates a put to all members", async () => {
   const directory = temporaryDirectory();
   const ports = await freePortPairs(3);
   const words = ["start", "--", `--data-dir=${directory}`, `--ports=${ports.join(",")}`];

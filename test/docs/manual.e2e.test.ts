@@ -122,7 +122,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([d, a, b, c]);
   });
 
-  test("a join without its flags is reported twice, and the command that `member add` prints then joins", async () => {
+  test("a member started without join flags logs warnings, and joins with the command from `member add`", async () => {
     await using site = new Site();
     const [a, b, c] = await site.cluster();
     const d = await site.host("d");
@@ -160,7 +160,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([b, a, c]);
   });
 
-  test("a member of a cluster of two moves if its address is updated before it stops", async () => {
+  test("a member of a two-member cluster can move if its peer URL is updated before it stops", async () => {
     await using site = new Site();
     const [a, b] = await site.cluster();
     await a.paste(new Section("membership", "Remove a member").next());
@@ -277,7 +277,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([a, b, c]);
   });
 
-  test("with auto, empty members return with unchanged settings after a restore, and after a lost majority", async () => {
+  test("in auto mode, empty members rejoin with unchanged settings after a restore and after quorum loss", async () => {
     await using site = new Site();
     const hosts = await site.configuredWithAuto();
     const [a, b, c] = hosts;

@@ -9,7 +9,7 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { sectionsOf, stepsOf } from "./manual/page.ts";
 
-test("the first page works as written", async (t) => {
+test("the commands in docs/start.md work as written", async (t) => {
   const blocks = [...sectionsOf("../start").values()].flat().filter(({ language }) => language !== "ts");
   const [start, exports, ...steps] = blocks.flatMap(stepsOf);
   const ports = await freePortPairs(3);

@@ -66,7 +66,7 @@ export const DIFFERENCES: readonly Difference[] = [
     is: "throws SystemError ERR_FS_CP_SOCKET",
     kind: "contradiction",
     reason:
-      "0.2.0 keeps its socket in a temporary directory. 0.3.0 keeps it in dir/run, where a crash leaves it, and fs.cp refuses a socket.",
+      "0.2.0 keeps its socket in a temporary directory. 0.3.0 keeps it in dir/run, where a crash leaves it, and fs.cp rejects a socket.",
   },
   {
     program: "59485f49/testing.mjs",
@@ -92,7 +92,7 @@ export const DIFFERENCES: readonly Difference[] = [
     was: "status 2",
     is: TXN_RAN,
     kind: "correction",
-    reason: "0.3.0 refused a comment after the end of a transaction, although its manual refuses only a request there.",
+    reason: "0.3.0 rejected a comment after the end of a transaction, although its manual forbids only a request there.",
   },
   {
     program: "d036a0c/command-line.sh",
@@ -108,7 +108,7 @@ export const DIFFERENCES: readonly Difference[] = [
     was: "'refused'",
     is: "'acquired'",
     kind: "correction",
-    reason: 'Up to 0.2.0 the holder of the lock "tree/b" was taken for a holder of the lock "tree".',
+    reason: 'Up to 0.2.0 the holder of the lock "tree/b" was mistaken for a holder of the lock "tree".',
   },
   {
     program: "59485f49/client.mjs",

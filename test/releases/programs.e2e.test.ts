@@ -27,7 +27,7 @@ function unexpectedIn(program: Program, transcript: string, list: readonly Diffe
   };
 }
 
-describe("a released program prints the same today", { concurrency: 2 }, () => {
+describe("programs written for earlier releases still print the same output", { concurrency: 2 }, () => {
   for (const program of PROGRAMS)
     test(program.name, async (t) => {
       const { transcript, stderr } = await runInProject(program, today);
@@ -36,7 +36,7 @@ describe("a released program prints the same today", { concurrency: 2 }, () => {
     });
 });
 
-test("each listed difference has a program, and in a contradiction today follows one of the releases", () => {
+test("each allowed release difference names a program, and each contradiction follows one release", () => {
   for (const { program: name, step, is, kind } of DIFFERENCES) {
     const program = PROGRAMS.find((one) => one.name === name) ?? assert.fail(`there is no program ${name}`);
     const results = recordedOf(program).map((recorded) => stepsOf(recorded).get(step));

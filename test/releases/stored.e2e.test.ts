@@ -65,7 +65,7 @@ function fieldsOf(value: unknown, at = ""): readonly string[] {
 }
 
 for (const release of RELEASES) {
-  describe(`the files of ${release}`, () => {
+  describe(`files stored by release ${release}`, () => {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
@@ -93,13 +93,13 @@ for (const release of RELEASES) {
       assert.equal((await post(member, READ, root))["revision"], revision);
     };
 
-    test("the data directory of a member that crashed, and the token that it signed", async (t) => {
+    test("a crashed member's data directory opens with all its data, and its auth token stays valid", async (t) => {
       const member = await start(t, "alone", identityFlags("first"));
       await assertWhole(member);
       if (tokens !== undefined) await assertReader(member, tokens.signed);
     });
 
-    test("the data directory of a member that joined serves without a majority, and accepts its JWT", async (t) => {
+    test("a joined member's data directory serves local reads without a quorum, and accepts its JWT", async (t) => {
       const flags = [...identityFlags("second"), "--initial-cluster-state=existing"];
       const member = await start(t, "joined", tokens === undefined ? flags : [...flags, jwtFlag(directory)]);
       await member.alive();
@@ -116,11 +116,11 @@ for (const release of RELEASES) {
       if (tokens !== undefined) await assertReader(member, tokens.jwt);
     });
 
-    test("a data directory that the release restored", async (t) => {
+    test("a data directory restored by the release opens with all its data", async (t) => {
       await assertWhole(await start(t, "restored", identityFlags("first")));
     });
 
-    test("a backup", async (t) => {
+    test("a backup saved by the release is restored with all its data", async (t) => {
       run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
       await assertWhole(await start(t, "from-backup", identityFlags("first")));
     });
@@ -139,8 +139,8 @@ for (const release of RELEASES) {
 
     if (barredLeases !== undefined) {
       cpSync(path.join(directory, "alone"), path.join(directory, "barred"), { recursive: true });
-      // Only a newer bar removes an expired one, so the fixture's age doesn't matter.
-      test("a put cannot grant a lease id that the release barred", async (t) => {
+      // An expired block is removed only when another lease ID is blocked, so the fixture's age doesn't matter.
+      test("a put cannot grant a lease ID that the release blocked from reuse", async (t) => {
         const member = await start(t, "barred", identityFlags("first"));
         await member.ready();
         const root = await signIn(member, "root");
@@ -185,7 +185,7 @@ for (const release of RELEASES) {
       });
     }
 
-    test("traces", () => {
+    test("traces recorded by the release load and get the same checker verdicts", () => {
       const traces = Object.keys(answers.traces);
       const checked = run("check", "--json", ...traces)
         .trimEnd()
@@ -196,13 +196,13 @@ for (const release of RELEASES) {
       for (const trace of traces) assert.match(run("trace", "stats", trace), /events/);
     });
 
-    test("scenarios have their expected outcomes", () => {
+    test("the release's scenario files replay with their expected outcomes", () => {
       const scenarios = globSync("scenarios/*.scenario", { cwd: directory });
       assert.notEqual(scenarios.length, 0);
       run("replay", "--quiet", ...scenarios);
     });
 
-    test("a run of the course, and its replicas' state", () => {
+    test("the log and replica state of a stored course run can be read", () => {
       assert.match(run("course", "log", COURSE_RUN), /0000/);
       const state = new StateFile(path.join(directory, COURSE_RUN, "state", "0000"));
       assert.equal(outlineOf(state), answers.courseState);
@@ -240,13 +240,13 @@ for (const release of RELEASES) {
     }
 
     if (answers.shards !== undefined) {
-      test("the reports of shards merge to the same results", () => {
+      test("stored shard reports merge to the same results", () => {
         assert.deepEqual(mergeShards({ checkout: ROOT, directory }), answers.shards);
       });
     }
 
     if (existsSync(path.join(directory, "steps.json"))) {
-      test("the run of a step opens, and today's report has every field of its report", async () => {
+      test("a stored course step run opens, and the current report format keeps all its fields", async () => {
         const reportIn = (file: string) => JSON.parse(readFileSync(path.join(directory, file), "utf8"));
         const stored = reportIn("steps.json");
         const stepRun: string = stored.steps[0].attempt.directory;

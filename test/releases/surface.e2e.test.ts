@@ -15,16 +15,16 @@ function missing(promised: readonly string[], present: readonly string[]): reado
   return promised.filter((line) => !present.includes(line));
 }
 
-test("today's surface includes that of each release", async () => {
+test("the current exports, commands, flags and variables include those of every release", async () => {
   const today = await surfaceOf(ROOT);
   for (const release of RELEASES) assert.deepEqual(missing(readFacts(release, "surface.txt"), today), [], release);
 });
 
-test("a member serves the routes of each release", async () => {
+test("a member serves the HTTP and gRPC routes of every release", async () => {
   assert.deepEqual(missing(promisedRoutes, await servedRoutes(ROOT, promisedRoutes)), []);
 });
 
-test("each kind of removal is found in a copy of the sources", async () => {
+test("the compatibility check detects a removed export, command, flag, variable or route", async () => {
   const removals: readonly (readonly [file: string, from: string | RegExp, to: string, lost: string])[] = [
     [
       "src/lab/checker/index.ts",

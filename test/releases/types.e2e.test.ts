@@ -47,13 +47,13 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
 const today = declarationsOf(ROOT);
 
 for (const release of RELEASES) {
-  test(`today's types fit the programs of ${release}`, () => {
+  test(`the current type declarations are backward compatible with release ${release}`, () => {
     const earlier = readFileSync(fixtureOf(release, "declarations.txt"), "utf8");
     assert.deepEqual(typeBreaks({ earlier, later: today }), DIFFERENCES[release].toSorted());
   });
 }
 
-test("each kind of break is found in today's declarations", () => {
+test("typeBreaks detects each kind of breaking change injected into the current declarations", () => {
   const changes: readonly (readonly [from: string | RegExp, to: string, found: string])[] = [
     [/export \{ timelinePage \}.*/, "", "keelson/checker timelinePage is gone"],
     [/export \{ timelinePage \}.*/, "", "keelson checker.timelinePage is gone"],

@@ -32,7 +32,7 @@ const SOUND = {
     'import { readFileSync } from "node:fs";\nimport { term } from "../raft/index.ts";\nreadFileSync(String(term));\n',
 };
 
-test("a sound tree has no violations", async () => {
+test("the import check reports no violations for a valid source tree", async () => {
   assert.deepEqual(await checkTree(SOUND), { violations: [], modules: 4 });
 });
 
@@ -61,7 +61,7 @@ const BREACHES: readonly { readonly rule: string; readonly file: string; readonl
 ];
 
 for (const { rule, file, text } of BREACHES) {
-  test(`${file} breaks the rule ${rule}: ${text.split("\n")[0]}`, async () => {
+  test(`the import check reports ${rule} for ${file}: ${text.split("\n")[0]}`, async () => {
     const extra = {
       "src/lab/trace/index.ts": "export const one = 1;\n",
       "src/raft/log.test.ts": "export const test = 1;\n",
@@ -74,7 +74,7 @@ for (const { rule, file, text } of BREACHES) {
   });
 }
 
-test("a tree in which no file was seen is a violation", async () => {
+test("the import check fails if it finds no source files", async () => {
   const { violations, modules } = await checkTree({ "src/raft/readme.md": "nothing here\n" });
   assert.equal(modules, 0);
   assert.equal(violations.length, 1);
@@ -104,7 +104,7 @@ for (const [use, rule] of [
   ["export const later = async (work: unknown): Promise<unknown> => await work;", "plugin"],
   ['export { readFileSync } from "node:fs";', "noNodejsModules"],
 ] as const) {
-  test(`the linter refuses in every pure folder, and only there: ${use}`, () => {
+  test(`the linter rejects this in pure folders only: ${use}`, () => {
     const folders = [...PURE_FOLDERS, "db/api", "cli"];
     const report = lintTree(Object.fromEntries(folders.map((folder) => [`src/${folder}/planted.ts`, `${use}\n`])));
     const found = report.matchAll(new RegExp(`^::error title=[^,]*${rule},file=[^,]*src/([\\w/]+)/planted.ts`, "gm"));
@@ -113,12 +113,12 @@ for (const [use, rule] of [
   });
 }
 
-test("a default export is refused", () => {
+test("the linter rejects a default export", () => {
   const report = lintTree({ "src/cli/unnamed.ts": "export default 1;\n" });
   assert.match(report, /noDefaultExport,file=[^,]*unnamed\.ts/);
 });
 
-test("the types of all pure folders are checked without Node", () => {
+test("tsconfig.pure.json includes every pure folder", () => {
   const words = ["-p", "tsconfig.pure.json", "--showConfig"];
   const { stdout } = spawnSync(tsc, words, { cwd: ROOT, encoding: "utf8" });
   const { include } = JSON.parse(stdout) as { readonly include: readonly string[] };
@@ -129,7 +129,7 @@ test("the types of all pure folders are checked without Node", () => {
   );
 });
 
-test("the types of the pure folders know no Node", () => {
+test("Node's globals are type errors in pure folders", () => {
   const config = { extends: path.join(ROOT, "tsconfig.pure.json"), files: [], include: ["planted.mts"] };
   const names = ["process", "setTimeout", "console", "Buffer"];
   const planted = `export const one: number = 1;\nexport const all: unknown[] = [${names.join(", ")}];\n`;

@@ -33,7 +33,7 @@ const PROBE = `
   }));
   process.exit();`;
 
-test("a program under the imitation meets the limits of a Mac", { skip: withoutNamespaces }, () => {
+test("a process under .ci/as-macos sees the platform and limits of macOS", { skip: withoutNamespaces }, () => {
   const command = [process.execPath, "--input-type=module", "--eval", PROBE];
   const printed = execFileSync(path.join(ROOT, ".ci/as-macos"), command, { cwd: ROOT, encoding: "utf8" });
   assert.deepEqual(JSON.parse(printed), {

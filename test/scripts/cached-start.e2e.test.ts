@@ -75,14 +75,14 @@ async function withFilledCache(): Promise<Installation> {
   return installation;
 }
 
-test("the second start runs the code of the first, and writes nothing", async () => {
+test("the second start uses the code cache and does not rewrite it", async () => {
   const program = await withFilledCache();
   const { ino } = statSync(program.file);
   assert.equal(await program.run(), CACHED);
   assert.equal(statSync(program.file).ino, ino);
 });
 
-test("a changed program of the same length doesn't run the old code, even under the new name", async () => {
+test("a changed program of the same length never runs stale cached code, even from a renamed cache file", async () => {
   const program = await withFilledCache();
   const old = path.join(program.home, "old");
   renameSync(program.file, old);
@@ -92,7 +92,7 @@ test("a changed program of the same length doesn't run the old code, even under 
   assert.equal(await program.run(), "compiled\nworld\n");
 });
 
-test("starts with different options of Node don't replace each other's code", async () => {
+test("starts with different Node options use separate code cache files", async () => {
   const program = await withFilledCache();
   const options = { NODE_OPTIONS: "--max-old-space-size=300" };
   const outputs = [await program.run(options), await program.run(), await program.run(options)];
@@ -105,20 +105,20 @@ for (const [damage, damaged] of Object.entries<(bytes: Buffer) => Uint8Array>({
   "only zeros": (bytes) => bytes.fill(0),
   "no bytes": () => new Uint8Array(),
 })) {
-  test(`a file with ${damage} is replaced`, async () => {
+  test(`a code cache file with ${damage} is replaced`, async () => {
     const program = await withFilledCache();
     writeFileSync(program.file, damaged(readFileSync(program.file)));
     assert.deepEqual([await program.run(), await program.run()], [COMPILED, CACHED]);
   });
 }
 
-test("a file that others can write is replaced", async () => {
+test("a code cache file that other users can write is replaced", async () => {
   const program = await withFilledCache();
   chmodSync(program.file, 0o620);
   assert.deepEqual([await program.run(), await program.run()], [COMPILED, CACHED]);
 });
 
-test("a file of another user is replaced", root, async () => {
+test("a code cache file owned by another user is replaced", root, async () => {
   const program = await withFilledCache();
   chownSync(program.file, STRANGER, STRANGER);
   assert.deepEqual([await program.run(), await program.run()], [COMPILED, CACHED]);
@@ -135,7 +135,7 @@ for (const { kind, options = {}, change } of [
     },
   },
 ]) {
-  test(`a directory ${kind} is neither read nor written`, options, async () => {
+  test(`a code cache directory ${kind} is neither read nor written`, options, async () => {
     const program = await withFilledCache();
     const { ino } = statSync(program.file);
     change(program.cache);
@@ -144,7 +144,7 @@ for (const { kind, options = {}, change } of [
   });
 }
 
-test("a program runs without a home, with one that it can't write, and with the cache turned off", async () => {
+test("a bundled program runs without HOME, with an unwritable HOME, and with the code cache disabled", async () => {
   const program = new Installation();
   // Root can write to any directory, but not below a file.
   for (const env of [{ HOME: undefined }, { HOME: program.script }, { NODE_DISABLE_COMPILE_CACHE: "1" }])
@@ -152,7 +152,7 @@ test("a program runs without a home, with one that it can't write, and with the 
   assert.ok(!existsSync(program.cache));
 });
 
-test("a read-only cache is used, and a full disk keeps no draft", { skip: withoutNamespaces }, () => {
+test("a read-only code cache is used, and a full disk keeps no temporary file", { skip: withoutNamespaces }, () => {
   const { home } = new Installation();
   const script = `node=$1
     run() { env -i HOME=$PWD/disk "$node" --require ./spy.cjs keelson-test.mjs || exit; }
@@ -168,7 +168,7 @@ test("a read-only cache is used, and a full disk keeps no draft", { skip: withou
   assert.deepEqual({ stdout, stderr }, { stdout: COMPILED.repeat(3) + CACHED, stderr: "" });
 });
 
-test("NODE_COMPILE_CACHE takes precedence over XDG_CACHE_HOME, and that over the home", async () => {
+test("the code cache location prefers NODE_COMPILE_CACHE, then XDG_CACHE_HOME, then HOME", async () => {
   const program = new Installation();
   await program.run({ XDG_CACHE_HOME: "xdg", NODE_COMPILE_CACHE: "chosen" });
   await program.run({ XDG_CACHE_HOME: "other" });
@@ -181,7 +181,7 @@ test("NODE_COMPILE_CACHE takes precedence over XDG_CACHE_HOME, and that over the
   ]);
 });
 
-test("a start that runs while another one writes leaves one whole file", async () => {
+test("concurrent starts leave exactly one complete code cache file", async () => {
   const program = new Installation();
   // The first start runs two others halfway through its write.
   program.install(`const fs = require("node:fs");
@@ -197,7 +197,7 @@ test("a start that runs while another one writes leaves one whole file", async (
   assert.ok(program.file);
 });
 
-test("only the twelve newest files stay", async () => {
+test("the code cache keeps only the twelve newest files", async () => {
   const program = new Installation();
   mkdirSync(program.cache, { recursive: true, mode: 0o700 });
   const names = Array.from({ length: 20 }, (_, at) => `keelson-old-${at}`);
@@ -210,7 +210,7 @@ test("only the twelve newest files stay", async () => {
   assert.deepEqual([names.filter((name) => kept.includes(name)), kept.length], [names.slice(-11), 12]);
 });
 
-test("cached code has the exit status and the stack trace of a module", async () => {
+test("a program run from the code cache keeps its exit status and stack traces", async () => {
   const program = new Installation();
   for (const [ending, expected, trace] of [
     ["process.exitCode = 2;", 2, /^$/],

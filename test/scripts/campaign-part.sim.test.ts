@@ -7,7 +7,7 @@ import { campaignPart } from "../../scripts/evidence/campaign-part.ts";
 import type { Sitting } from "../../scripts/evidence/part.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-test("a campaign pauses, and merges a shard of an earlier sitting", async () => {
+test("a reliability seed batch can pause, and reuses a finished shard when it resumes", async () => {
   const { measure } = campaignPart("--system core --jobs 1", { seeds: 1000, minutes: 1 });
   const unfinished = temporaryDirectory();
   const sitting: Sitting = { scale: (_, tiny) => tiny, timeUp: new AbortController().signal, unfinished };

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { checkOut, hasUncommittedCode, resolveCommit } from "../../scripts/evidence/checkout.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-test("a checkout has the commit and the packages, but neither the edits nor the bundle of the clone", () => {
+test("a measurement worktree has the commit and node_modules, but not the clone's edits or bundle", () => {
   const clone = temporaryDirectory();
   const env = { PATH: process.env["PATH"] }; // without the user's configuration
   const git = (...words: string[]) => execFileSync("git", words, { cwd: clone, env, stdio: "pipe" });

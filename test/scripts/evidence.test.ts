@@ -35,12 +35,12 @@ function block(name: string, text: string): string {
   return `<!-- begin: ${name} -->\n\n${text}\n\n<!-- end -->\n`;
 }
 
-test("the pages and the README show their results", () => {
+test("the evidence pages and the README match the stored results", () => {
   assert.deepEqual([...outdatedFiles(ROOT, PERFORMANCE_PAGE).keys()], [], "run npm run performance -- --write");
   assert.deepEqual([...outdatedFiles(ROOT, RELIABILITY_PAGE).keys()], [], "run npm run reliability -- --write");
 });
 
-test("a block says that it is not measured until all its parts have a result", () => {
+test("a generated evidence block says \"Not measured yet\" until all its parts have a result", () => {
   const root = temporaryDirectory();
   const written = (results: object): string => {
     const origin = { release: "1.0.0", commit: "0123456789", machine: "a machine" };
@@ -63,7 +63,7 @@ test("a block says that it is not measured until all its parts have a result", (
   assert.throws(() => outdatedFiles(root, PAGE), /docs\/evidence\/page\.md lacks the markers of the block one/);
 });
 
-test("the table of commands shows each part's peer version and duration", () => {
+test("the evidence page's command table shows each part's peer version and duration", () => {
   const root = temporaryDirectory();
   const origin = { release: "1.0.0", commit: "a", machine: "a machine", minutes: 1.5 };
   const results = { one: { command: "first", peer: "etcd 3.6.0" }, two: { command: "second" } };
@@ -124,7 +124,7 @@ function measuredPage(t: TestContext) {
   return { selection, pausing, sit, text };
 }
 
-test("a release measures each part once, and a single part again on request", async (t) => {
+test("measureParts runs each part once per release, and repeats a single part on request", async (t) => {
   const { selection, sit, text } = measuredPage(t);
   assert.equal(describeStatus(selection), "still to measure: one (3 min), two (3 min)");
   assert.deepEqual(await sit("a"), ["one", "two"]);
@@ -139,7 +139,7 @@ test("a release measures each part once, and a single part again on request", as
   assert.ok(text().includes(block("sum", "sum 8")));
 });
 
-test("the next release measures every part, and meanwhile the page names the release of each", async (t) => {
+test("measureParts reruns every part for a new release, and the page shows each result's release", async (t) => {
   const { pausing, sit, text } = measuredPage(t);
   await sit("a");
   pausing.add("two");
@@ -150,7 +150,7 @@ test("the next release measures every part, and meanwhile the page names the rel
   assert.doesNotMatch(text(), /1\.0\.0/);
 });
 
-test("an interrupted measurement continues at its commit, and keeps its progress only there", async (t) => {
+test("an interrupted measurement resumes at the same commit, and discards its progress at another", async (t) => {
   const { selection, pausing, sit } = measuredPage(t);
   await sit("a");
   assert.equal(unfinishedCommit(selection), undefined);
@@ -168,7 +168,7 @@ test("an interrupted measurement continues at its commit, and keeps its progress
   assert.equal(existsSync(path.join(selection.pagesRoot, "docs/evidence/page/unfinished")), false);
 });
 
-test("a run's figures come from its summary, not from its lines of progress", () => {
+test("the reliability table reads a run's summary line, not its progress lines", () => {
   const printed = (stdout: string) => ({ command: "run", stdout, hasFailed: false });
   const torture = printed("faults: 2 kills\noperations: 9\nviolations: 0\n");
   const campaign = { totals: { runs: 1, failing: 0 } };

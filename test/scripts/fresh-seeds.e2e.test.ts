@@ -24,7 +24,7 @@ async function runSeeds(words: string, env: NodeJS.ProcessEnv = {}) {
   return { ...outcome, cwd };
 }
 
-test("each run begins at another seed, and a failure prints its replay, keeps its report and fails the command", async () => {
+test("npm run seeds starts at a random seed, and on failure prints a replay command and keeps the report", async () => {
   const passed = await runSeeds("core --minutes 0.005");
   assert.equal(passed.status, 0, passed.stdout + passed.stderr);
   const first = /^core: [1-9]\d* seeds from (\d+) on, none failed$/m.exec(passed.stdout)?.[1];
@@ -42,15 +42,15 @@ test("each run begins at another seed, and a failure prints its replay, keeps it
   assert.notEqual(/^core: \d+ seeds from (\d+) on, \d+ FAILED/m.exec(failed.stdout)?.[1] ?? first, first);
 });
 
-test("all systems run by default, and one that ran no seed doesn't pass", async () => {
+test("npm run seeds runs all systems by default, and fails if a system ran no seed", async () => {
   const { status, stdout } = await runSeeds("--minutes 1e-12");
   assert.equal(status, 1, stdout);
   assert.deepEqual(stdout.match(/^\w+(?=: NO SEED RAN)/gm), ["core", "members", "full", "join"]);
 });
 
-test("an unknown system or a missing time is one line and exit status 2", async () => {
+test("npm run seeds rejects an unknown system or missing --minutes with one line and status 2", async () => {
   for (const [words, reason] of [
-    ["raft --minutes 1", /^seeds: no system is named raft; allowed are core, members, full, join\n$/],
+    ["raft --minutes 1", /^seeds: no system is named raft; choose from core, members, full, join\n$/],
     ["core", /^seeds: --minutes is missing; .*\n$/],
   ] as const) {
     const { status, stderr } = await runSeeds(words);

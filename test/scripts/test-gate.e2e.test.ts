@@ -20,7 +20,7 @@ const ESSENTIAL = {
 };
 
 for (const [suite, parts] of Object.entries(ESSENTIAL)) {
-  test(`the gate runs ${suite}`, () => {
+  test(`the CI gate runs ${suite}`, () => {
     for (const part of parts) {
       const files = FILES.filter((file) => file.includes(part));
       assert.notEqual(files.length, 0, part);
@@ -29,12 +29,12 @@ for (const [suite, parts] of Object.entries(ESSENTIAL)) {
   });
 }
 
-test("each pattern leaves out an existing file", () => {
+test("each exclusion pattern of the CI gate matches an existing test file", () => {
   const unused = OUTSIDE_GATE.filter((pattern) => !FILES.some((file) => path.matchesGlob(file, pattern)));
   assert.deepEqual(unused, []);
 });
 
-test("a new file in any folder is in the gate", () => {
+test("the CI gate includes a new test file in any folder", () => {
   const folders = new Set(FILES.map((file) => path.dirname(file)));
   for (const folder of folders) {
     for (const name of ["new.e2e.test.ts", "new.sim.test.ts"]) assert.ok(isInGate(`${folder}/${name}`), folder);
@@ -46,7 +46,7 @@ function runGate(...words: string[]) {
   return runProgram(process.execPath, ["scripts/run-tests.ts", "--gate", ...words], options);
 }
 
-test("the gate lists the files that it leaves out, and fails if it runs nothing", async () => {
+test("the CI gate lists the files that it excludes, and fails if it runs nothing", async () => {
   const { status, stdout } = await runGate("support/eventually", "test/package");
   assert.equal(status, 0, stdout);
   assert.match(stdout, /tier passed .*files: 1,.*\nThe gate left out .*\n {2}test\/package\.e2e\.test\.ts\n$/);

@@ -25,8 +25,8 @@ function runFiles(texts: readonly string[], env = {}) {
 }
 
 for (const [kind, others] of Object.entries({ "a process of its own": [], "a shared process": [SOUND] })) {
-  describe(`a file in ${kind}`, () => {
-    test("passes without its tests' names and output", () => {
+  describe(`test runner: a file in ${kind}`, () => {
+    test("the runner prints neither the names nor the output of passing tests", () => {
       const { status, stdout } = runFiles([SOUND, ...others]);
       assert.equal(status, 0);
       assert.match(
@@ -49,7 +49,7 @@ for (const [kind, others] of Object.entries({ "a process of its own": [], "a sha
       ["it is killed", 'test("a", () => process.kill(process.pid, "SIGKILL"));', /SIGKILL/],
       ["it has no test", 'describe("empty", () => {});', /it has no test/],
     ] as const) {
-      test(`fails if ${fault}`, () => {
+      test(`the runner fails a file if ${fault}`, () => {
         const { status, stdout } = runFiles([text, ...others]);
         assert.match(stdout, report);
         assert.match(stdout, /^tiny tier FAILED/m);
@@ -57,7 +57,7 @@ for (const [kind, others] of Object.entries({ "a process of its own": [], "a sha
       });
     }
 
-    test("has its skips named, and fails for them in CI", () => {
+    test("the runner lists skipped tests, and fails on them in CI", () => {
       const text = `test("a", { skip: "install etcd" }); describe("b", { skip: "install etcd" });
         test("c", (t) => t.skip()); test.todo("d");`;
       const { status, stdout } = runFiles([text, ...others]);

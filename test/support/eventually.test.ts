@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "./eventually.ts";
 
-test("false and errors are retried, and the first other result is returned", async () => {
+test("eventually retries after false or an error, and returns the first other result", async () => {
   const attempts = [() => false, () => assert.fail("too early"), () => Promise.reject(new Error("still")), () => 0];
   assert.equal(await eventually<unknown>("it is zero", () => attempts.shift()?.()), 0);
 });
 
-test("a timeout names the condition and the last error", async () => {
+test("eventually's timeout error names the condition and the last error", async () => {
   const cause = new Error("connection refused");
   await assert.rejects(
     eventually("the port is open", () => Promise.reject(cause), { timeoutMs: 20 }),

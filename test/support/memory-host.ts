@@ -213,7 +213,7 @@ export class HostedMember implements AsyncDisposable {
 
   /** Starts the member, which accepts clients at once. Resolves when it is ready, or never if it stops first. */
   start(): Promise<void> {
-    assert.ok(!this.#isRunning && !this.#disk.isRemoved, `${this.name} runs already, or was removed`);
+    assert.ok(!this.#isRunning && !this.#disk.isRemoved, `${this.name} is already running, or was removed`);
     const { config, apiHost, ...apiOptions } = this.#options;
     const clock = new RunClock();
     const resources = new DisposableStack();

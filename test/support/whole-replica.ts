@@ -3,6 +3,6 @@ import assert from "node:assert/strict";
 import { Replica, type ReplicaView } from "../../src/db/replica/index.ts";
 
 export function wholeReplica(owner: { readonly replica: ReplicaView } | undefined): Replica {
-  assert.ok(owner?.replica instanceof Replica, "the member runs");
+  assert.ok(owner?.replica instanceof Replica, "the member is not running");
   return owner.replica;
 }

@@ -16,7 +16,7 @@ interface Report {
 }
 
 export const campaign: Scenario = (namespace, step) =>
-  step("four shards, one of them killed, give the digest of a single run", async () => {
+  step("four simulator shards, one of them killed, produce the same digest as a single run", async () => {
     const { kubelet, storage } = namespace.kubernetes;
     const startsOf = (index: number) =>
       kubelet.workersIn(namespace.name).filter(({ metadata }) => metadata.name.startsWith(`${JOB}-${index}-`));

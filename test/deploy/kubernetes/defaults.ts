@@ -37,7 +37,7 @@ export const defaults: Scenario = async (namespace, step) => {
     await namespace.succeeds("helm", ["rollback", NAME, "1"]);
   });
 
-  await step("it takes the new values on request, and the class only for new claims", async () => {
+  await step("an old release can opt in to global values, with the storage class only for new claims", async () => {
     await release.assertRefuses("upgrade", { useGlobals: true }, /a claim can't change its class/);
     await namespace.kubectl("delete", "statefulset", NAME, "--cascade=orphan");
     await release.apply("upgrade", { useGlobals: true, maxMovedAside: 1 });
@@ -45,14 +45,14 @@ export const defaults: Scenario = async (namespace, step) => {
     await release.uninstall();
   });
 
-  await step("a new release keeps the new defaults in an upgrade, and the old backup claim its class", async () => {
+  await step("an upgrade keeps a new release's defaults, and the existing backup claim's storage class", async () => {
     await release.apply("install", { ...VALUES, peers: { existingSecret: "peers" } });
     await release.apply("upgrade", {});
     assert.deepEqual(await settingsOf(NAME), NEW);
     assert.equal((await specOf(`pvc/${NAME}-backups`)).storageClassName, "directories");
   });
 
-  await step("a dependency that an upgrade adds is new, beside one that is old", async () => {
+  await step("a subchart added by an upgrade gets the new defaults, and an existing one keeps the old", async () => {
     const values = JSON.stringify({ global: GLOBAL, locks: STOPPED, config: STOPPED });
     const apply = (command: string, chart: string) =>
       namespace.succeeds("helm", [command, "app", chart, "--values=-"], values);
@@ -62,7 +62,7 @@ export const defaults: Scenario = async (namespace, step) => {
     assert.equal((await specOf("pvc/app-config-backups")).storageClassName, "fast");
   });
 
-  await step("on OpenShift, members keep their ids, also when their StatefulSet is replaced", async () => {
+  await step("on OpenShift, members keep their user IDs, even when their StatefulSet is replaced", async () => {
     const onOpenShift = chartOnOpenShift();
     const userAfter = async (command: string, name: string, chart: string) => {
       const values = JSON.stringify({ ...STOPPED, replicas: 1, fullnameOverride: name });

@@ -8,7 +8,7 @@ import { Witness } from "./witness.ts";
 export const installs: Scenario = async (namespace, step) => {
   const release = new Release(namespace);
 
-  await step("one command gives three members on three nodes", async () => {
+  await step("a default helm install starts three members on three nodes", async () => {
     await using witness = new Witness(release);
     await release.apply("install", {}, "--wait");
     await release.ready(3);
@@ -21,7 +21,7 @@ export const installs: Scenario = async (namespace, step) => {
     const nodeSelector = { "kubernetes.io/hostname": "node-1" };
     await release.apply("install", { replicas: 2, antiAffinity: "required", nodeSelector, backup: { enabled: false } });
     const conditions = () => release.pods.flatMap(({ status }) => status.conditions ?? []);
-    await eventually("the scheduler refuses a pod", () =>
+    await eventually("the scheduler rejects a pod", () =>
       conditions().some(({ message }) => message?.includes("didn't match pod anti-affinity rules")),
     );
     await release.uninstall();

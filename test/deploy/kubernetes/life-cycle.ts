@@ -54,13 +54,13 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     assert.doesNotMatch(kubelet.workerOf(release.pod(0)).log, /ignoring the environment variable/);
   });
 
-  await step("1 -> 3 -> 5 replicas, on five nodes", async () => {
+  await step("scaling from 1 to 3 to 5 replicas spreads the members over five nodes", async () => {
     assert.deepEqual(await scale(3), [1, 2]);
     assert.deepEqual(await scale(5), [3, 4]);
     assert.equal(new Set(release.pods.map(({ spec }) => spec.nodeName)).size, 5);
   });
 
-  await step("5 -> 2, 5 -> 3 with a restart, and a rollback to 1 are refused", async () => {
+  await step("scaling from 5 to 2, to 3 with a restart, and a rollback to 1 replica are rejected", async () => {
     const pods = uidsOf(release.pods);
     await release.assertRefuses("upgrade", { replicas: 2 }, /would lose the quorum.*5 members.*Go to 3 first/);
     await release.assertRefuses("upgrade", { replicas: 3, podLabels: { a: "b" } }, /quorum.*Use two upgrades/);
@@ -70,14 +70,14 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     assert.deepEqual(uidsOf(release.pods), pods);
   });
 
-  await step("5 -> 3 without its Job: 2 is refused, and the next upgrade removes the members", async () => {
+  await step("after scaling from 5 to 3 without hooks, 2 is rejected and an upgrade removes the members", async () => {
     await release.apply("upgrade", { replicas: 3 }, "--no-hooks");
     await release.ready(3);
     await release.assertRefuses("upgrade", { replicas: 2 }, /leaves \d of 5 voting members running/);
     assert.deepEqual(await scale(3), []);
   });
 
-  await step("3 -> 5 on the retained claims, and 5 -> 3", async () => {
+  await step("scaling from 3 to 5 reuses the retained claims, and scaling back to 3 works", async () => {
     await release.apply("upgrade", { backup: { schedule: "* * * * *", keep: 1 } }, "--no-hooks"); // for a later step
     assert.deepEqual(await scale(5), [3, 4]);
     assert.match(kubelet.workerOf(release.pod(4)).log, /moved the data of the removed member aside/);
@@ -86,7 +86,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members.*restore a backup/);
   });
 
-  await step("a rolling upgrade keeps the members, and two of them ready", async () => {
+  await step("a rolling upgrade preserves member IDs, and keeps two pods ready", async () => {
     const replaced = release.pods;
     // A pod counts from its first readiness to its deletion: on a busy machine, a probe may fail in between.
     const started = new Set(uidsOf(replaced));
@@ -109,7 +109,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     assert.match(metrics, /^etcd_server_quota_backend_bytes 8589934592$/m);
   });
 
-  await step("an eviction; the budget refuses a second one", async () => {
+  await step("the disruption budget allows one eviction and rejects a second", async () => {
     const evict = ({ metadata: { name } }: Pod): Promise<unknown> =>
       api.call("POST", `${pathOf("pods", { namespace: namespace.name, name })}/eviction`, {
         ...{ apiVersion: "policy/v1", kind: "Eviction" },
@@ -157,7 +157,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
   });
 
   const restore = { file: "latest", bumpRevision: 1_000_000_000 };
-  await step("a restore is refused in an upgrade, and beside old claims", async () => {
+  await step("a restore is rejected in an upgrade, and while old claims exist", async () => {
     await release.assertRefuses("upgrade", { restore }, /acts only in `helm install`/);
     await release.uninstall();
     await witness[Symbol.asyncDispose]();
@@ -165,7 +165,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
   });
 
   await using successor = new Witness(release);
-  await step("a restore gives a new cluster with the backup's keys", async () => {
+  await step("a restore creates a new cluster with the backup's keys", async () => {
     await release.deleteMemberClaims();
     await release.apply("install", { restore });
     await release.ready(3);

@@ -40,11 +40,11 @@ export const offCluster: Scenario = async (namespace, step) => {
     await release.deleteMemberClaims();
   };
 
-  await step("the manual's migration outlasts etcd's secret, and a watcher gets an error, not a gap", async () => {
+  await step("a migrated release works without etcd's Secret, and a resumed watch fails as compacted", async () => {
     const urls = [`--listen-client-urls=${ETCD_URL}`, `--advertise-client-urls=${ETCD_URL}`];
     await using _etcd = new RunningProgram("etcd", [`--data-dir=${temporaryDirectory()}`, ...urls]);
     await using source = new Client({ endpoints: [ETCD_URL] });
-    const { header } = await eventually("etcd takes a put", () => source.put(KEY, ""));
+    const { header } = await eventually("etcd accepts a put", () => source.put(KEY, ""));
     for (const words of [`user add root:${ROOT.password}`, "user grant-role root root", "auth enable"])
       assert.equal((await runProgram("etcdctl", [`--endpoints=${ETCD_URL}`, ...words.split(" ")])).status, 0);
     await createSecret("my-etcd", { "etcd-root-password": ROOT.password });
@@ -69,7 +69,7 @@ export const offCluster: Scenario = async (namespace, step) => {
     assert.match(file, /^snapshot-\w+\.db$/);
   });
 
-  await step("a copy that fails is a failed backup, and isn't saved again", async () => {
+  await step("a failed upload fails the backup Job without saving another snapshot", async () => {
     await release.apply("upgrade", { backup: { copyTo: "unknown:" } }, "--no-hooks");
     await namespace.kubectl("create", "job", "failing", `--from=cronjob/${NAME}-backup`);
     await assert.rejects(namespace.completes("failing"), /Container copy .* failed with exit code/);
@@ -77,7 +77,7 @@ export const offCluster: Scenario = async (namespace, step) => {
   });
 
   const restoring = (from: string) => ({ ...values, backup: { enabled: false }, restore: { from } });
-  await step("a missing file fails the install, and starts no member", async () => {
+  await step("a missing backup file fails the install, and starts no member", async () => {
     await release.assertRefuses("install", restoring(`s3://${folder}/missing.db`), /etcd-restore/);
     assert.deepEqual(release.pods, []);
     await discard();

@@ -42,7 +42,7 @@ export const secured: Scenario = async (namespace, step) => {
       [{ ...access, tls: trust }, /certificate/],
     ] as const) {
       await using client = new Client({ endpoints, ...options, dialTimeoutMs: 500 });
-      await eventually(`a put is refused with ${refusal}`, async () => {
+      await eventually(`a put is rejected with ${refusal}`, async () => {
         await assert.rejects(client.put("other", ""), refusal);
       });
     }
@@ -64,7 +64,7 @@ export const secured: Scenario = async (namespace, step) => {
     await assertGuarded();
   });
 
-  await step("the Jobs of an upgrade and of a backup sign in", async () => {
+  await step("the upgrade and backup Jobs authenticate", async () => {
     await release.apply("upgrade", {
       auth: { roles: { app: [...VALUES.auth.roles.app, { type: "read", key: "k" }] } },
     });
@@ -74,7 +74,7 @@ export const secured: Scenario = async (namespace, step) => {
     await namespace.completes("now");
   });
 
-  await step("restore.from signs in at a running cluster, with a certificate", async () => {
+  await step("restore.from authenticates to a running cluster with a certificate", async () => {
     const restore = { from: `https://${release.serviceHost}:2379`, tlsSecret: "tls" };
     const values = JSON.stringify({ replicas: 0, backup: { enabled: false }, auth: VALUES.auth, restore });
     await namespace.succeeds("helm", ["install", "copy", CHART, "--values=-"], values);
@@ -82,7 +82,7 @@ export const secured: Scenario = async (namespace, step) => {
   });
 
   let survived: readonly string[] = [];
-  await step("two of three volumes are lost: the empty pods wait, and begin no second cluster", async () => {
+  await step("if two of three volumes are lost, the empty pods wait instead of bootstrapping a cluster", async () => {
     survived = [...witness.acknowledged];
     await witness.verify();
     // The claims are deleted while all pods are stopped. Otherwise one member could be replaced before the other is
@@ -93,14 +93,14 @@ export const secured: Scenario = async (namespace, step) => {
     await namespace.kubectl("delete", "pvc", `data-${NAME}-0`, `data-${NAME}-1`);
     await release.apply("upgrade", { replicas: 3 }, "--no-hooks");
     for (const number of [0, 1])
-      await eventually("the empty pod names the procedure", () =>
+      await eventually("the empty pod logs the recovery procedure", () =>
         namespace.kubernetes.kubelet.workerOf(release.pod(number)).log.includes("Recover without a majority"),
       );
     assert.ok(witness.clusterId);
     await witness[Symbol.asyncDispose]();
   });
 
-  await step("the survivor's claim becomes a new cluster, with its users", async () => {
+  await step("a new cluster is restored from the surviving member's claim, including its users", async () => {
     await release.apply("upgrade", { replicas: 0 });
     await release.ready(0);
     await release.apply("upgrade", { backup: { survivor: 2 } });

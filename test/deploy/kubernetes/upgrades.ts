@@ -33,7 +33,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     assert.equal(await get(`secret/${NAME}-peers`, ".data"), secret);
   });
 
-  await step("a larger storage.size names the commands that grow the claims, and no pod restarts", async () => {
+  await step("a larger storage.size prints the commands that expand the claims, and no pod restarts", async () => {
     const uids = () => release.pods.map(({ metadata }) => metadata.uid);
     const [before, storage] = [uids(), { size: "16384Mi" }];
     const error = await release.assertRefuses("upgrade", { storage }, /can't grow the claims/);
@@ -45,7 +45,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     await release.assertRefuses("upgrade", { storage: { size: "8Gi" } }, /below the 16Gi/);
   });
 
-  await step("a copy of the manifests in another namespace is a cluster of its own", async () => {
+  await step("a copy of the manifests in another namespace forms a separate cluster", async () => {
     const staging = await Namespace.create(namespace.kubernetes, `${namespace.name}-copy`);
     const objects = parseAllDocuments(await namespace.succeeds("helm", ["get", "manifest", NAME])).map((one) =>
       one.toJS(),
@@ -63,7 +63,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     assert.deepEqual(await witness.verify(), ids);
   });
 
-  await step("while pod 0 is down, only an upgrade that restarts pods is refused", async () => {
+  await step("while pod 0 is down, only an upgrade that restarts pods is rejected", async () => {
     const setFinalizers = (list: string): Promise<string> =>
       namespace.kubectl("patch", "pod", `${NAME}-0`, "--type=merge", `--patch={"metadata":{"finalizers":${list}}}`);
     await setFinalizers('["keelson.test/hold"]'); // it keeps the pod from being replaced
@@ -79,7 +79,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     await setFinalizers("null");
   });
 
-  await step("an install over old claims continues with their data, and never begins beside it", async () => {
+  await step("an install over old claims reuses their data, and never bootstraps an empty cluster", async () => {
     await release.ready(3);
     await release.uninstall();
     await namespace.kubectl("delete", "pvc", `data-${NAME}-0`);
@@ -91,7 +91,7 @@ export const upgrades: Scenario = async (namespace, step) => {
   });
 
   await step(
-    "an alias of 0.2.0's chart keeps its names; a second one gets its own, and a restore in that upgrade",
+    "a subchart from 0.2.0 keeps its names, and one added by an upgrade gets its own names and can restore",
     async () => {
       const stopped = { ...NO_BACKUPS, replicas: 0 };
       const restore = { from: `http://${release.serviceHost}:2379` };

@@ -40,7 +40,7 @@ async function podsOf(...words: Parameters<typeof render>) {
   return Object.fromEntries(templates.map((pod) => [pod.metadata.labels["app.kubernetes.io/component"], pod] as const));
 }
 
-describe("the chart's values", { skip: skipWithout("helm") }, () => {
+describe("Helm chart values", { skip: skipWithout("helm") }, () => {
   const root = "auth.users.root.password.secret=s,auth.users.root.password.key=k";
   for (const [values, reason] of [
     ["replicaCount=5", /'replicaCount' not allowed/],
@@ -65,13 +65,13 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     ["global.storageClass.name=fast", /global.storageClass must be a string/],
     ["enabled=false", /condition: keelson.enabled/],
   ] as const)
-    test(`${values} is refused`, async () => {
+    test(`the chart rejects ${values}`, async () => {
       const { status, stderr } = await render(values);
       assert.match(stderr, reason);
       assert.equal(status, 1);
     });
 
-  test("by default there are three members, of this version's image", async () => {
+  test("the chart defaults to three members and the current version's image", async () => {
     const { spec } = await objectOf("StatefulSet", "");
     const version = (await runKeelson(["--version"])).stdout.trim();
     assert.deepEqual([spec.replicas, spec.template.spec.containers[0].image], [3, `keelson:${version}`]);
@@ -95,7 +95,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     return [...new Set(fields)].sort().join(" ").replaceAll('"', "'");
   };
 
-  test("global values reach a new release's images, pods and claims", async () => {
+  test("global values apply to a new Helm release's images, pods and claims", async () => {
     const images = "'mirror.example/keelson:x' 'mirror.example/rclone/rclone:1.73.3'";
     for (const values of [GLOBALS, `${GLOBALS},${ARGO},useGlobals=true`, `${GLOBALS},image.repository=a.b:1/keelson`])
       assert.equal(await sourcesWith(values), `'fast' ${images} [{'name':'pull'}]`);
@@ -106,7 +106,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     );
   });
 
-  test("a release that may be old ignores global values, and says so", async () => {
+  test("a Helm release that may predate global values ignores them and prints a note", async () => {
     const without = await sourcesWith("");
     assert.equal(await sourcesWith(GLOBALS, "--is-upgrade"), without);
     assert.equal(await sourcesWith(`${GLOBALS},${ARGO}`), without);
@@ -116,7 +116,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
       assert.doesNotMatch((await render(values)).stdout, /ignored/);
   });
 
-  test("two aliases share no name, and no selector takes the other's pods; a condition removes one", async () => {
+  test("two subchart aliases have distinct names and selectors, and a condition disables one", async () => {
     const parent = parentChart(CHART, "locks", "config");
     const objects = await objectsOf("locks.enabled=true", parent);
     assert.equal(new Set(objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`)).size, objects.length);
@@ -125,7 +125,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.equal((await objectsOf("locks.enabled=false", parent)).length, objects.length / 2);
   });
 
-  test("the manual's values for APISIX and Milvus name the clients' Service", async () => {
+  test("the documented values for APISIX and Milvus point to the client Service", async () => {
     const objects = await objectsOf("fullnameOverride=keelson");
     const { metadata, spec } = objects.find(({ kind }) => kind === "Service");
     const address = `${metadata.name}:${spec.ports[0].port}`;
@@ -134,7 +134,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.deepEqual(parse(section.next().text).externalEtcd.endpoints, [address]);
   });
 
-  test("the namespace is named only in the objects' metadata", async () => {
+  test("the namespace appears only in the metadata of the chart's objects", async () => {
     const { stdout } = await render(`${root},backup.copyTo=s3://b`, CHART, "--namespace=production");
     assert.deepEqual(
       stdout.split("\n").filter((line) => /production/.test(line) && !/^ {2}namespace:/.test(line)),
@@ -142,12 +142,12 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     );
   });
 
-  test("an image of 0.2.0 gets nothing that it can't read", async () => {
+  test("the chart passes no unsupported flags or variables to the 0.2.0 image", async () => {
     const { stdout } = await render("image.tag=0.2.0");
     assert.doesNotMatch(stdout, /\$\(POD_NAMESPACE\)|--make-room|--rollout|--skip-without|under-pressure|--max-moved/);
   });
 
-  test("on OpenShift, pods have only the ids that the user has chosen", async () => {
+  test("on OpenShift, pods have only the user and group IDs that were set explicitly", async () => {
     const idsWith = async (values: string) => {
       const { member, backup } = await podsOf(values, CHART, "--api-versions=security.openshift.io/v1");
       const pods = [member, backup];
@@ -162,7 +162,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.deepEqual(await idsWith("openShift=false"), ["65532:65532:65532"]);
   });
 
-  test("the check that Argo CD runs before its first sync needs no object of that sync", async () => {
+  test("the quorum check hook requires no objects that Argo CD's first sync has yet to create", async () => {
     const { spec } = (await podsOf(`${root},clients.tlsSecret=tls,serviceAccount.create=true`))["check-quorum"];
     const references = JSON.stringify(spec).match(/"(secret|secretKeyRef|configMapKeyRef)":{.*?}/g) ?? [];
     assert.deepEqual(
@@ -173,12 +173,12 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.equal(spec.serviceAccountName, undefined);
   });
 
-  test("allowQuorumLoss ends the check of restarts, but not that of a step down", async () => {
+  test("allowQuorumLoss disables the quorum check for restarts, but not for scaling down", async () => {
     const { args } = (await podsOf("allowQuorumLoss=true"))["check-quorum"].spec.containers[0];
     assert.deepEqual(args.join(" ").match(/--check|--rollout/g), ["--check"]);
   });
 
-  test("values reach the Service, the account, the members' volumes and the pods of Jobs", async () => {
+  test("chart values apply to the Service, the ServiceAccount, member volumes and Job pods", async () => {
     const service = await objectOf(
       "Service",
       "service.type=NodePort,service.port=80,service.nodePort=30000,service.annotations.a=b",
@@ -225,14 +225,14 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
       ]);
   });
 
-  test("a new cluster compacts under pressure, unless `flags` decides", async () => {
+  test("the chart enables compaction under pressure for a new cluster, unless `flags` overrides it", async () => {
     const flag = "auto-compaction-under-pressure";
     const settingsWith = async (values: string) =>
       (await render(values)).stdout.match(new RegExp(`(?<=--${flag}=)[\\w-]+`, "g"));
     assert.deepEqual(await Promise.all(["", `flags.${flag}=false`].map(settingsWith)), [["if-new"], ["false"]]);
   });
 
-  test("only a release that is known to be new deletes what was moved aside, unless the value decides", async () => {
+  test("maxMovedAside defaults to deleting quarantined directories only in a release known to be new", async () => {
     const limitWith = async (values: string, ...flags: readonly string[]) => {
       const { env } = (await podsOf(values, CHART, ...flags))["member"].spec.containers[0];
       return env.find(({ name }: { name: string }) => name === "ETCD_MAX_MOVED_ASIDE")?.value ?? "all";
@@ -244,7 +244,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.equal(await limitWith(`${ARGO},maxMovedAside=2`, "--is-upgrade"), "2");
   });
 
-  test("two restarts in a row outlast the caches of DNS", async () => {
+  test("the readiness delay makes two consecutive restarts last longer than the DNS cache time", async () => {
     const delayWith = async (values: string): Promise<number> =>
       (await objectOf("StatefulSet", values)).spec.template.spec.containers[0].readinessProbe.initialDelaySeconds;
     assert.deepEqual(await Promise.all(["", "dnsCacheSeconds=5", "dnsCacheSeconds=0"].map(delayWith)), [15, 3, 0]);

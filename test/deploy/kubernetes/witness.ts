@@ -39,7 +39,7 @@ export class Witness implements AsyncDisposable {
   get clusterId(): bigint {
     const [id, ...others] = this.#clusters.keys();
     const reports = [...this.#clusters].map(([cluster, pods]) => `${cluster.toString(16)}: ${[...pods]}`);
-    assert.ok(id !== undefined && others.length === 0, `not one cluster: ${reports.join("; ")}`);
+    assert.ok(id !== undefined && others.length === 0, `expected exactly one cluster ID: ${reports.join("; ")}`);
     return id;
   }
 

@@ -199,5 +199,5 @@ export async function assertCluster(hosts: readonly [Host, ...Host[]]): Promise<
   }
   const [clusterId, ...others] = clusterIds;
   assert.deepEqual(others, []);
-  return clusterId ?? assert.fail("the answers have no cluster ID");
+  return clusterId ?? assert.fail("the responses have no cluster ID");
 }

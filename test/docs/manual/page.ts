@@ -52,11 +52,11 @@ export class Section {
 
   /** Skips a block that the test cannot run. Fails unless the block starts with `beginning`. */
   excuse(beginning: string, reason: string): void {
-    assert.ok(this.next().text.startsWith(beginning), `${this.#name} has another block where "${reason}" applied`);
+    assert.ok(this.next().text.startsWith(beginning), `${this.#name} lacks the block to skip ("${reason}")`);
   }
 
   assertFinished(): void {
-    assert.deepEqual(this.#blocks, [], `${this.#name} has blocks that were neither run nor excused`);
+    assert.deepEqual(this.#blocks, [], `${this.#name} has blocks that were neither run nor skipped`);
   }
 }
 

@@ -37,7 +37,7 @@ export function proceduresOf<const Page extends string>(pages: readonly Page[]):
       tested.add(`${page}: ${heading}`);
     },
     testEverySectionIsCovered() {
-      test("every section with a code block has a test", () => {
+      test("every manual section with a code block has a test", () => {
         const sections = pages.flatMap((page) => [...sectionsOf(page).keys()].map((heading) => `${page}: ${heading}`));
         assert.deepEqual(sections.sort(), [...tested].sort());
       });

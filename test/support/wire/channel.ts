@@ -102,7 +102,7 @@ export class Channel {
           clearTimeout(deadline);
           if (end.code !== 0) resolve({ ok: false, ...end });
           else if (answer !== undefined) resolve({ ok: true, bytes: answer });
-          else resolve({ ok: false, code: 13, message: "a unary call was answered with nothing", origin: "server" });
+          else resolve({ ok: false, code: 13, message: "a unary call returned no message", origin: "server" });
         },
       };
       const stream = this.stream(path, listener, { token });

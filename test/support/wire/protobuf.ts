@@ -77,7 +77,7 @@ function readVarint(bytes: Buffer, cursor: { at: number }): bigint {
   let value = 0n;
   for (let shift = 0n; ; shift += 7n) {
     const digit = bytes[cursor.at++];
-    if (digit === undefined) throw new RangeError("a message is cut off in a number");
+    if (digit === undefined) throw new RangeError("the message is truncated inside a varint");
     value |= BigInt(digit & 127) << shift;
     if (digit < 128) return value;
   }
@@ -85,10 +85,10 @@ function readVarint(bytes: Buffer, cursor: { at: number }): bigint {
 
 function readRaw(bytes: Buffer, cursor: { at: number }, wireType: number): bigint | Buffer {
   if (wireType === 0) return readVarint(bytes, cursor);
-  if (wireType !== 2) throw new RangeError(`a field of wire type ${wireType}`);
+  if (wireType !== 2) throw new RangeError(`unsupported wire type ${wireType}`);
   const length = Number(readVarint(bytes, cursor));
   const end = cursor.at + length;
-  if (end > bytes.length) throw new RangeError("a message is cut off in a field");
+  if (end > bytes.length) throw new RangeError("the message is truncated inside a field");
   const part = bytes.subarray(cursor.at, end);
   cursor.at = end;
   return part;
