@@ -45,7 +45,7 @@ const OPERATIONS: Readonly<Record<string, (client: Client, at: number) => Promis
 
 await using started = new AsyncDisposableStack();
 const sides = [];
-for (const factor of FACTORS) sides.push(await startBeside(factor * scale));
+for (const factor of FACTORS) sides.push(await startWithUnrelatedState(factor * scale));
 console.log(
   `| server CPU, µs per operation | ${FACTORS.map((factor) => `${factor}× size`).join(" | ")} | largest ÷ smallest |`,
 );
@@ -65,7 +65,7 @@ for (const [name, operation] of Object.entries(OPERATIONS)) {
   );
 }
 
-async function startBeside(factor: number): Promise<{ readonly cluster: Cluster; readonly client: Client }> {
+async function startWithUnrelatedState(factor: number): Promise<{ readonly cluster: Cluster; readonly client: Client }> {
   const count = (kind: keyof typeof SIZES): number => Math.ceil(factor * SIZES[kind]);
   const cluster = started.use(await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] }));
   const options = { endpoints: cluster.clientUrls, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };

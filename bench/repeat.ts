@@ -1,14 +1,14 @@
 // Helpers for closed-loop load with a fixed number of concurrent callers.
 
-/** Calls `act` with 0, 1, 2, ... at a concurrency of `callers` while `goesOn` is true. Returns the call count. */
+/** Calls `act` with 0, 1, 2, ... from `callers` concurrent loops while `shouldContinue`. Returns the count. */
 export async function repeat(
   callers: number,
-  goesOn: (made: number) => boolean,
+  shouldContinue: (made: number) => boolean,
   act: (number: number) => Promise<unknown>,
 ): Promise<number> {
   let made = 0;
   const caller = async (): Promise<void> => {
-    while (goesOn(made)) await act(made++);
+    while (shouldContinue(made)) await act(made++);
   };
   await Promise.all(Array.from({ length: callers }, caller));
   return made;

@@ -25,7 +25,7 @@ export interface Workload {
 }
 
 /** A sequential implementation: `draw` generates a random operation, and `take` applies it and returns its result. */
-interface TrueObject<Input, Output> {
+interface SequentialObject<Input, Output> {
   draw(prng: Prng): Input;
   take(input: Input): Output;
 }
@@ -44,7 +44,7 @@ const LOST_DELAY_STEPS = 20;
 /** Generates a linearizable history. Each step advances one client's operation, or applies or drops a lost one. */
 export function generateHistory<Input, Output>(
   { seed, clients, operations, unknown }: Workload,
-  object: TrueObject<Input, Output>,
+  object: SequentialObject<Input, Output>,
 ): readonly Operation<Input, Output>[] {
   const prng = new Prng(seed);
   const oneIn = (count: number): boolean => prng.integer({ from: 0, to: count - 1 }) === 0;

@@ -50,22 +50,22 @@ function completePlatforms(lock) {
 if (!ensureNode()) process.exit(1);
 
 // Use an empty directory, because npm would copy entries from an existing node_modules without their integrity hashes.
-const workshop = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));
+const scratchDirectory = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));
 for (const file of ["package.json", "package-lock.json"]) {
-  if (existsSync(path.join(project, file))) copyFileSync(path.join(project, file), path.join(workshop, file));
+  if (existsSync(path.join(project, file))) copyFileSync(path.join(project, file), path.join(scratchDirectory, file));
 }
 const ownNode = path.join(root, "node_modules", "node", "bin");
 const words = ["install", "--package-lock-only", "--ignore-scripts", "--omit-lockfile-registry-resolved"];
 const npm = spawnSync("npm", words, {
-  cwd: workshop,
+  cwd: scratchDirectory,
   env: { ...process.env, PATH: `${ownNode}${path.delimiter}${process.env.PATH}` },
   stdio: "inherit",
 });
 if (npm.status !== 0) process.exit(npm.status ?? 1);
-const lock = JSON.parse(readFileSync(path.join(workshop, "package-lock.json"), "utf8"));
+const lock = JSON.parse(readFileSync(path.join(scratchDirectory, "package-lock.json"), "utf8"));
 const added = completePlatforms(lock);
 for (const [where, entry] of Object.entries(lock.packages)) if (where !== "") delete entry.engines;
 const sorted = Object.entries(lock.packages).sort(([a], [b]) => a.localeCompare(b, "en"));
 writeFileSync(lockFile, `${JSON.stringify({ ...lock, packages: Object.fromEntries(sorted) }, null, 2)}\n`);
 console.log(`package-lock.json: ${sorted.length} packages, ${added.length} of them for other platforms`);
-rmSync(workshop, { recursive: true });
+rmSync(scratchDirectory, { recursive: true });

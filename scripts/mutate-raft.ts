@@ -9,7 +9,7 @@ import { inParallel } from "../test/mutations/hunt.ts";
 import { type OperatorMutant, operatorMutants } from "../test/mutations/operator-mutants.ts";
 import type { Patch } from "../test/mutations/planted-bug.ts";
 import { firstDifference, runBlock, traceHashes } from "../test/mutations/seed-block.ts";
-import { testsNotice } from "../test/mutations/tests-against-patches.ts";
+import { isKilledByTests } from "../test/mutations/tests-against-patches.ts";
 
 const HELP = `Runs the tests and the simulator against operator mutants of src/raft.
 
@@ -66,7 +66,7 @@ async function hunt(): Promise<void> {
   const outcomes: Outcome[] = [];
   await inParallel(wholeNumber("jobs"), chosenMutants(), async (mutant) => {
     const { patch, ...place } = mutant;
-    const byTests = await testsNotice([patch], testFiles);
+    const byTests = await isKilledByTests([patch], testFiles);
     const count = byTests && !values.both ? 0 : wholeNumber("seeds");
     const { found, seeds } = await runBlock({ patches: [patch] }, { from: 1, count });
     const outcome = { ...place, byTests, bySeeds: found && seeds, oracle: found?.oracle };

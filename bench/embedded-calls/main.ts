@@ -66,13 +66,13 @@ async function start(name: string, words: readonly string[]): Promise<Side> {
   const directory = temporaryDirectory();
   const env = { ...process.env, NODE_COMPILE_CACHE: undefined, XDG_CACHE_HOME: path.join(directory, "cache") };
   const program = fork(path.join(import.meta.dirname, "program.ts"), [directory, ...words], { env });
-  const server = Number(await answerOf(program));
+  const server = Number(await nextMessage(program));
   return {
     name,
     pids: [Number(program.pid), server],
     async run(order) {
       program.send(order);
-      await answerOf(program);
+      await nextMessage(program);
     },
     async [Symbol.asyncDispose]() {
       if (!program.connected) return;
@@ -82,7 +82,7 @@ async function start(name: string, words: readonly string[]): Promise<Side> {
   };
 }
 
-function answerOf(program: ChildProcess): Promise<unknown> {
+function nextMessage(program: ChildProcess): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const exited = (status: unknown): void => reject(new Error(`a benchmark process exited with status ${status}`));
     program.once("exit", exited).once("message", (message) => {

@@ -63,8 +63,8 @@ console.log(JSON.stringify({ perSecond: (1000 * total) / (performance.now() - be
 await calls.close();
 
 /** Returns the number of calls. A get that finds nothing would be cheaper, so it is an error. */
-function callEach(call: (key: string) => Promise<unknown>, goesOn: (made: number) => boolean): Promise<number> {
-  return repeat(IN_FLIGHT, goesOn, async (number) => {
+function callEach(call: (key: string) => Promise<unknown>, shouldContinue: (made: number) => boolean): Promise<number> {
+  return repeat(IN_FLIGHT, shouldContinue, async (number) => {
     if (!(await call(numberedKey(number)))) throw new Error("a call had no result");
   });
 }

@@ -12,12 +12,12 @@ import { Floor } from "./floor.ts";
 import { measureIdle, measureLoad } from "./load-row.ts";
 import { fillKeys, LOOP_ROWS, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
-import { measureOutage } from "./outage-row.ts";
+import { measureFailover } from "./outage-row.ts";
 import type { Figure } from "./report.ts";
 import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
 import { measureCommand, measureStart } from "./start-rows.ts";
 import type { Measured } from "./throughput.ts";
-import { useRows } from "./use-rows.ts";
+import { applicationRows } from "./use-rows.ts";
 import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
 
 const WARM_UP_SECONDS_MAX = 2;
@@ -58,18 +58,18 @@ export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
     {
       title: () => `etcd ${etcdVersion()}`,
       missing: () => skipWithout("etcd"),
-      run: (settings) => besideProduct({ product: "etcd" }, settings),
+      run: (settings) => compareWithProduct({ product: "etcd" }, settings),
     },
   ],
-  ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: besideNats }],
-  ["floor", { title: () => "baseline", missing: () => false, run: besideFloor }],
-  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => besideProduct(OWN, settings) }],
+  ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: compareWithNats }],
+  ["floor", { title: () => "baseline", missing: () => false, run: compareWithBaseline }],
+  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => compareWithProduct(OWN, settings) }],
   [
     "release",
     {
       title: () => RELEASE,
       missing: () => skipWithoutRelease(RELEASE),
-      run: (settings) => besideProduct(released(), settings),
+      run: (settings) => compareWithProduct(released(), settings),
     },
   ],
 ] satisfies [string, Comparison][]);
@@ -82,7 +82,7 @@ function released(): Server {
   return { product: "keelson", checkout };
 }
 
-async function besideProduct(peer: Server, settings: Settings): Promise<Figure[]> {
+async function compareWithProduct(peer: Server, settings: Settings): Promise<Figure[]> {
   const { secure } = settings;
   const clusters = async (servers: AsyncDisposableStack, links?: DelayedLinks): Promise<Pair<Cluster>> => {
     const start = async (server: Server): Promise<Cluster> => {
@@ -100,12 +100,12 @@ async function besideProduct(peer: Server, settings: Settings): Promise<Figure[]
       ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
     );
   }
-  if (!secure) figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
+  if (!secure) figures.push(...(await measureChosen(applicationRows(settings.seconds), clusters, settings)));
   const products = async (): Promise<Pair<Server>> => ({ keelson: OWN, peer });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
 
-function besideNats(settings: Settings): Promise<Figure[]> {
+function compareWithNats(settings: Settings): Promise<Figure[]> {
   const start = async (servers: AsyncDisposableStack): Promise<Pair<() => Promise<Target>>> => {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
     return { keelson: () => targetOf(cluster), peer: servers.use(await startNats()).target };
@@ -117,7 +117,7 @@ function besideNats(settings: Settings): Promise<Figure[]> {
   );
 }
 
-function besideFloor(settings: Settings): Promise<Figure[]> {
+function compareWithBaseline(settings: Settings): Promise<Figure[]> {
   type Side = (seconds: number) => Promise<Pick<Measured, "perSecond" | "p50" | "p99" | "latencies">>;
   const put = loopRow("put, 1 client");
   const start = async (servers: AsyncDisposableStack): Promise<Pair<Side>> => {
@@ -175,7 +175,7 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
     ...(settings.secure ? [] : [command]), // with TLS it would need the flags for certificates
     {
       name: "kill -9 of the leader",
-      measure: async (cluster) => [["failover time", await measureOutage(cluster), "s"]],
+      measure: async (cluster) => [["failover time", await measureFailover(cluster), "s"]],
     },
   ];
 }

@@ -11,7 +11,7 @@ const LATE_MS = 100;
 const REQUEST = encodePut(keyOf(900_000_002));
 
 /** Kills the leader, and returns the longest gap between acknowledged puts on the other members, in seconds. */
-export async function measureOutage(cluster: Cluster): Promise<number> {
+export async function measureFailover(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
   const others = cluster.members.filter((_, index) => index !== leader);
   const connections = await Promise.all(others.map(({ clientUrl }) => LeanClient.connect(clientUrl)));

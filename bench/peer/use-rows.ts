@@ -23,7 +23,7 @@ interface Use {
 }
 
 /** Returns the workloads. For trial rounds shorter than 2 s, the data sizes and the row names are scaled down. */
-export function useRows(seconds: number): Row<Cluster>[] {
+export function applicationRows(seconds: number): Row<Cluster>[] {
   const scaled = (size: number): number => Math.ceil(size * Math.min(1, seconds / 2));
   const [deleted, watchers, listed] = [scaled(100_000), scaled(10_000), scaled(50_000)];
   const [versions, large] = [scaled(40_000), scaled(300)];

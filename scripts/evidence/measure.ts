@@ -9,7 +9,7 @@ import path from "node:path";
 import { stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
 import { describeReleases, type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
-import { isRefusal, type PartName, type Parts, Refusal, type Sitting } from "./part.ts";
+import { isRefusal, type PartName, type Parts, Refusal, type PartContext } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -23,7 +23,7 @@ export interface Selection<Results> {
   readonly pagesRoot: string;
 }
 
-export interface SittingPlan<Results> extends Selection<Results> {
+export interface MeasurementPlan<Results> extends Selection<Results> {
   readonly commit: string;
   /** The version in the commit's package.json. */
   readonly release: string;
@@ -65,13 +65,13 @@ export function describeStatus<Results>(selection: Selection<Results>): string {
  * Measures the parts that are unfinished or have no result for the release. Resolves with false if a part aborted, or
  * if a result shows a product bug.
  */
-export async function measureParts<Results>(plan: SittingPlan<Results>): Promise<boolean> {
+export async function measureParts<Results>(plan: MeasurementPlan<Results>): Promise<boolean> {
   const due = dueParts(plan);
   for (const [name, origin] of due) markUnfinished(plan, name, origin);
   const timeUp = AbortSignal.any([AbortSignal.timeout(Math.ceil(plan.minutes * MINUTE_MS)), plan.interrupted]);
   const endMs = performance.now() + plan.minutes * MINUTE_MS;
-  const scale: Sitting["scale"] = (real, tiny) => (plan.isTrial ? tiny : real);
-  let hasBrokenOff = false;
+  const scale: PartContext["scale"] = (real, tiny) => (plan.isTrial ? tiny : real);
+  let hasAborted = false;
   for (const [name, origin] of due) {
     const part = plan.parts[name];
     const neededMs = part.canPause || plan.isTrial ? 0 : part.minutes * MINUTE_MS;
@@ -90,17 +90,17 @@ export async function measureParts<Results>(plan: SittingPlan<Results>): Promise
     } catch (error) {
       // Continue with the next part, because the command may run unattended for hours.
       console.error(`  NO RESULT: ${isRefusal(error) ? error.message : stackOf(error)}`);
-      hasBrokenOff = true;
+      hasAborted = true;
     }
   }
   console.log(describeStatus(plan));
   const failed = failedParts(plan).filter((name) => !due.has(name));
   if (failed.length > 0) console.log(`FAILED: ${failed.join(", ")}; the results have the details`);
-  return failed.length === 0 && !hasBrokenOff;
+  return failed.length === 0 && !hasAborted;
 }
 
 /** The parts to measure, each with the origin that its result will have. */
-function dueParts<Results>(plan: SittingPlan<Results>): Map<PartName<Results>, Origin> {
+function dueParts<Results>(plan: MeasurementPlan<Results>): Map<PartName<Results>, Origin> {
   const { release, commit, page } = plan;
   const { origins } = readMeasurement(plan.pagesRoot, page);
   const due = new Map<PartName<Results>, Origin>();
@@ -126,7 +126,7 @@ function unfinishedOrigin<Results>(selection: Selection<Results>, name: string):
  * Marks a part as unfinished. Earlier progress is kept only if the commit, machine and seed count are unchanged. The
  * page shows the part's previous results until it finishes.
  */
-function markUnfinished<Results>(plan: SittingPlan<Results>, name: string, origin: Origin): void {
+function markUnfinished<Results>(plan: MeasurementPlan<Results>, name: string, origin: Origin): void {
   const directory = unfinishedDirectory(plan, name);
   const earlier = unfinishedOrigin(plan, name) ?? origin;
   const difference = (["commit", "machine", "seeds"] as const).find((field) => earlier[field] !== origin[field]);
@@ -137,7 +137,7 @@ function markUnfinished<Results>(plan: SittingPlan<Results>, name: string, origi
 }
 
 function saveResult<Results, Name extends PartName<Results>>(
-  plan: SittingPlan<Results>,
+  plan: MeasurementPlan<Results>,
   name: Name,
   result: Results[Name],
   origin: Origin,
@@ -153,7 +153,7 @@ function saveResult<Results, Name extends PartName<Results>>(
   if (readdirSync(path.dirname(directory)).length === 0) rmdirSync(path.dirname(directory));
 }
 
-function failedParts<Results>({ pagesRoot, page, parts, names }: SittingPlan<Results>): PartName<Results>[] {
+function failedParts<Results>({ pagesRoot, page, parts, names }: MeasurementPlan<Results>): PartName<Results>[] {
   const { results } = readMeasurement(pagesRoot, page);
   return names.filter((name) => {
     const result: Results[typeof name] | undefined = results[name];

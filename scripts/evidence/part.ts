@@ -5,7 +5,7 @@ import type { Run } from "./blocks.ts";
 
 const OUTPUT_SHOWN_CHARS = 2000;
 
-export interface Sitting {
+export interface PartContext {
   /** Returns `tiny` in a trial run, and `real` otherwise. */
   readonly scale: <Size>(real: Size, tiny: Size) => Size;
   /** Aborted when the time of --minutes is up, or by Ctrl-C. */
@@ -26,7 +26,7 @@ export interface Part<Result> {
   /** Whether the part can pause at the time limit and resume later. Other parts start only if enough time remains. */
   readonly canPause?: true;
   /** Runs the part. Resolves with undefined if it was paused. */
-  readonly measure: (sitting: Sitting) => Promise<Result | undefined>;
+  readonly measure: (context: PartContext) => Promise<Result | undefined>;
   /** Whether the result shows a product bug. */
   readonly hasFailed?: (result: Result) => boolean;
 }

@@ -9,7 +9,7 @@ import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
-import { useRows } from "../../bench/peer/use-rows.ts";
+import { applicationRows } from "../../bench/peer/use-rows.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 
@@ -49,7 +49,7 @@ test("the benchmark baseline acknowledges a record after the leader and a follow
 
 test("the application benchmark workloads run at 1% of their normal size", async () => {
   await using cluster = await Cluster.start({ product: "keelson" });
-  for (const { name, measure } of useRows(0.02)) {
+  for (const { name, measure } of applicationRows(0.02)) {
     const [[, perSecond = 0] = []] = await measure(cluster);
     assert.ok(perSecond > 0, name);
   }

@@ -66,30 +66,30 @@ describe("container image", { skip: skipWithoutImage() }, () => {
   test("serves by default, stops cleanly on SIGTERM, and keeps its data in the volume", async () => {
     const mounts = [{ source: image.newVolume(), target: DATA }];
     await using first = await serve({ mounts });
-    await beside(first, ["put", "greeting", "hello"]);
+    await runOnNetworkOf(first, ["put", "greeting", "hello"]);
     assert.equal(await first.stop("SIGTERM"), 0);
     assert.match(first.stderr, /"msg":"stopped"}\n$/);
     assert.doesNotMatch(first.stderr, /^(?!{"level":"info").+/m);
     await using second = await serve({ mounts });
-    assert.equal(await beside(second, ["get", "greeting"]), "greeting\nhello\n");
+    assert.equal(await runOnNetworkOf(second, ["get", "greeting"]), "greeting\nhello\n");
   });
 
   test("the image runs the serve command from docs/operate/install.md", async () => {
     const { text } = new Section("install", "Run the image").next();
     const args = /keelson (serve .*)/.exec(text.replaceAll(/\\\n */g, ""))?.[1]?.split(" ") ?? assert.fail(text);
     await using member = await serve({ args, mounts: [{ source: image.newVolume(), target: DATA }] });
-    assert.equal(await beside(member, ["put", "greeting", "hello"]), "OK\n");
+    assert.equal(await runOnNetworkOf(member, ["put", "greeting", "hello"]), "OK\n");
   });
 
   test("the image saves and restores a backup, hashes passwords, and serves the web UI", async () => {
     await using member = await serve();
     const mounts = [{ source: image.newVolume(), target: DATA }];
-    await beside(member, ["put", "greeting", "hello"]);
-    await beside(member, ["user", "add", "alice:wonderland"]);
-    await beside(member, ["snapshot", "save", "backup.db"], { mounts });
-    await beside(member, ["snapshot", "restore", "backup.db"], { mounts });
+    await runOnNetworkOf(member, ["put", "greeting", "hello"]);
+    await runOnNetworkOf(member, ["user", "add", "alice:wonderland"]);
+    await runOnNetworkOf(member, ["snapshot", "save", "backup.db"], { mounts });
+    await runOnNetworkOf(member, ["snapshot", "restore", "backup.db"], { mounts });
     await using restored = await serve({ mounts });
-    assert.equal(await beside(restored, ["get", "greeting"]), "greeting\nhello\n");
+    assert.equal(await runOnNetworkOf(restored, ["get", "greeting"]), "greeting\nhello\n");
 
     const fetchPage = `
       const page = await fetch("http://127.0.0.1:2379/ui/");
@@ -98,7 +98,7 @@ describe("container image", { skip: skipWithoutImage() }, () => {
         await response.bytes();
         console.log(file, response.status);
       }`;
-    const files = await beside(member, ["--input-type=module", "--eval", fetchPage], { entrypoint: ["node"] });
+    const files = await runOnNetworkOf(member, ["--input-type=module", "--eval", fetchPage], { entrypoint: ["node"] });
     assert.deepEqual(files.trim().split("\n").sort(), ["cluster.css 200", "cluster.js 200", "style.css 200"]);
   });
 
@@ -112,7 +112,7 @@ describe("container image", { skip: skipWithoutImage() }, () => {
 
   test("`watch` and `simulate` stop on SIGTERM", async () => {
     await using member = await serve();
-    await beside(member, ["put", "greeting", "hello"]);
+    await runOnNetworkOf(member, ["put", "greeting", "hello"]);
     await using watch = image.start({ args: ["watch", "greeting", "--rev", "1"], network: networkOf(member) });
     await watch.prints("hello");
     assert.equal(await watch.stop("SIGTERM"), 0);
@@ -163,11 +163,11 @@ describe("container image", { skip: skipWithoutImage() }, () => {
           if (!response.ok) { console.log(text); break; }
         }`;
       await using member = await serve(options);
-      const refusal = await beside(member, ["--input-type=module", "--eval", fill], { entrypoint: ["node"] });
+      const refusal = await runOnNetworkOf(member, ["--input-type=module", "--eval", fill], { entrypoint: ["node"] });
       assert.match(refusal, /database space exceeded/);
       assert.equal(await member.stop("SIGTERM"), 0);
       await using restarted = await serve(options);
-      const count = await beside(restarted, ["get", "", "--prefix", "--count-only", "-w", "json"]);
+      const count = await runOnNetworkOf(restarted, ["get", "", "--prefix", "--count-only", "-w", "json"]);
       // 30 % of (192 - 128) MiB are 100 of these keys.
       assert.match(count, /"count":(9\d|10\d)\b/);
     });
@@ -182,7 +182,7 @@ async function serve(options: ContainerOptions = { mounts: [{ target: DATA }] })
 }
 
 /** Runs a command in another container on the member's network. Returns its output, and throws if it fails. */
-async function beside(member: Container, args: readonly string[], options: ContainerOptions = {}): Promise<string> {
+async function runOnNetworkOf(member: Container, args: readonly string[], options: ContainerOptions = {}): Promise<string> {
   const env = { ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
   const { status, stdout, stderr } = await image.run({ args, env, network: networkOf(member), ...options });
   assert.equal(status, 0, `${args.join(" ")}\n${stderr}`);

@@ -38,19 +38,19 @@ const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
 // Run two tests at a time, because a new cluster rejects membership changes for its first five seconds.
 describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
   procedure(["install", "Run the image"], async (section) => {
-    section.excuse(
+    section.skipBlock(
       "docker build",
       "it needs an engine; test/deploy/image.deploy.test.ts builds the image and runs this member",
     );
   });
 
   procedure(["install", "Run three members with Compose"], async (section) => {
-    section.excuse("docker compose", "it needs an engine; test/deploy/compose.deploy.test.ts runs the services");
+    section.skipBlock("docker compose", "it needs an engine; test/deploy/compose.deploy.test.ts runs the services");
   });
 
   procedure(["install", "Install the package"], async (section) => {
-    section.excuse("npm run setup && npm pack", "test/package.e2e.test.ts packs the clone");
-    section.excuse("npm install --prefix", "it needs npm's registry; test/package.e2e.test.ts installs the package");
+    section.skipBlock("npm run setup && npm pack", "test/package.e2e.test.ts packs the clone");
+    section.skipBlock("npm install --prefix", "it needs npm's registry; test/package.e2e.test.ts installs the package");
   });
 
   procedure(
@@ -58,7 +58,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     async (section, site) => {
       const a = await site.host("a");
       await pasteWithPackage(a, section.next());
-      section.excuse("useradd", "the machines have one user, and don't run systemd");
+      section.skipBlock("useradd", "the machines have one user, and don't run systemd");
       const complaints = await a.machine.run(`
         program=$(command -v keelson)
         mount -t tmpfs tmpfs /usr/local/bin
@@ -71,7 +71,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   );
 
   procedure(["install", "Mounted disks"], async (section) => {
-    section.excuse("[Unit]", "test/deploy/unit.deploy.test.ts lets systemd load it");
+    section.skipBlock("[Unit]", "test/deploy/unit.deploy.test.ts lets systemd load it");
   });
 
   procedure(["operating", "Start a cluster of three"], async (section, site) => {
@@ -264,7 +264,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await a.paste(section.next());
     await assertCluster([a]);
     const replace = new Section("membership", "Replace a member");
-    replace.excuse("$ keelson member remove", "the old members are gone");
+    replace.skipBlock("$ keelson member remove", "the old members are gone");
     const prepare = replace.next();
     for (const host of [b, c]) {
       await a.paste({
@@ -408,7 +408,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
 
   procedure(["migration", "On Kubernetes"], async (section) => {
     for (const beginning of ["kubectl get secret", "restore:"])
-      section.excuse(beginning, "it needs Kubernetes; test/deploy/kubernetes/off-cluster.ts follows this section");
+      section.skipBlock(beginning, "it needs Kubernetes; test/deploy/kubernetes/off-cluster.ts follows this section");
   });
 
   testEverySectionIsCovered();

@@ -49,7 +49,7 @@ async function followPage(admin: Host, hosts: readonly Host[]): Promise<void> {
 
   const members = open("Configure and start the members");
   await pasteOnAll(hosts, members.next());
-  members.excuse("useradd", "the machines have one user and no systemd, so the test runs the unit's command");
+  members.skipBlock("useradd", "the machines have one user and no systemd, so the test runs the unit's command");
   await startAll(hosts);
 
   for (const section of [open("Check the cluster"), open("Enable authentication")]) {

@@ -16,7 +16,7 @@ export interface EquivalentMutant {
 
 const skipped = (condition: string) => `false && (${condition})`;
 
-const NO_NEWS =
+const NOTHING_TO_COMMIT =
   "a quorum index at or below the commit index commits nothing new, so the caller has nothing more to do";
 const COMPLETE =
   "committed entries are in every later leader's log (Leader Completeness), so this case cannot occur";
@@ -63,14 +63,14 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (quorumMatch <= stateMachine.commitIndex) return false;",
     was: "quorumMatch <= stateMachine.commitIndex",
     becomes: skipped("quorumMatch <= stateMachine.commitIndex"),
-    why: NO_NEWS,
+    why: NOTHING_TO_COMMIT,
   },
   {
     file: "commit.ts",
     line: "if (quorumMatch <= stateMachine.commitIndex) return false;",
     was: "<=",
     becomes: "<",
-    why: NO_NEWS,
+    why: NOTHING_TO_COMMIT,
   },
   {
     file: "commit.ts",

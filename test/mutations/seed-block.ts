@@ -1,7 +1,7 @@
 // Runs seeds against patched sources, in a worker thread.
 import { Worker } from "node:worker_threads";
 import type { Mutation, Patch } from "./planted-bug.ts";
-import type { SeedNews, SeedTask } from "./seed-worker.ts";
+import type { SeedResult, SeedTask } from "./seed-worker.ts";
 
 /** `count` consecutive seeds, starting at `from`. */
 export interface SeedBlock {
@@ -21,7 +21,7 @@ export interface BlockResult {
 interface RunOptions {
   /** Selects which of the combined bugs is active (see switched-patches.ts). By default, none is. */
   readonly position?: number;
-  readonly onSeed?: (news: SeedNews) => void;
+  readonly onSeed?: (news: SeedResult) => void;
 }
 
 /** A seed that uses this much CPU time counts as hung. Unlike wall time, CPU time doesn't grow on a busy machine. */
@@ -69,7 +69,7 @@ export class PatchedSystem {
         detach();
         resolve({ seeds: ran, wallMs: performance.now() - began, ...(found && { found }) });
       };
-      const onMessage = (news: SeedNews) => {
+      const onMessage = (news: SeedResult) => {
         ran++;
         watchdog.progressed = true;
         onSeed?.(news);

@@ -16,7 +16,7 @@ export interface SeedTask {
 }
 
 /** The worker's message after each seed. */
-export interface SeedNews {
+export interface SeedResult {
   readonly seed: string;
   /** Absent if the run threw an exception. */
   readonly traceHash?: string;
@@ -43,7 +43,7 @@ for await (const [task] of on(parentPort, "message")) {
 }
 
 /** An exception counts as a detection: like a failed assertion, it would stop a replica. */
-async function run(seed: string): Promise<SeedNews> {
+async function run(seed: string): Promise<SeedResult> {
   try {
     const { violation, traceHash } = await simulate(seed);
     return { seed, traceHash, ...(violation && { violation }) };

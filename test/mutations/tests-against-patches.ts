@@ -32,7 +32,7 @@ const RUN_MS_MAX = 140_000;
 const passed = new Set<string>();
 
 /** Whether a test failed, crashed or hung. Paths are relative to the project's root. */
-export async function testsNotice(patches: readonly Patch[], files: readonly string[]): Promise<boolean> {
+export async function isKilledByTests(patches: readonly Patch[], files: readonly string[]): Promise<boolean> {
   const flags = ["--test", "--test-isolation=none", "--test-reporter=dot", ...files];
   const [status] = await once(spawnNode(patches, flags, { cpuSeconds: HANGS_AFTER_CPU_S, stdio: "ignore" }), "close");
   return status !== 0;

@@ -80,7 +80,7 @@ for (const release of RELEASES) {
     };
 
     /** Asserts that the converted store has all data and passwords, and that a new write survives a crash. */
-    const assertWhole = async (member: MemberProcess): Promise<void> => {
+    const assertIntact = async (member: MemberProcess): Promise<void> => {
       await member.ready();
       await converted(member);
       const root = tokens && (await signIn(member, "root"));
@@ -95,7 +95,7 @@ for (const release of RELEASES) {
 
     test("a crashed member's data directory opens with all its data, and its auth token stays valid", async (t) => {
       const member = await start(t, "alone", identityFlags("first"));
-      await assertWhole(member);
+      await assertIntact(member);
       if (tokens !== undefined) await assertReader(member, tokens.signed);
     });
 
@@ -112,17 +112,17 @@ for (const release of RELEASES) {
       await member.kill();
       member.addFlags("--force-new-cluster");
       member.start();
-      await assertWhole(member);
+      await assertIntact(member);
       if (tokens !== undefined) await assertReader(member, tokens.jwt);
     });
 
     test("a data directory restored by the release opens with all its data", async (t) => {
-      await assertWhole(await start(t, "restored", identityFlags("first")));
+      await assertIntact(await start(t, "restored", identityFlags("first")));
     });
 
     test("a backup saved by the release is restored with all its data", async (t) => {
       run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
-      await assertWhole(await start(t, "from-backup", identityFlags("first")));
+      await assertIntact(await start(t, "from-backup", identityFlags("first")));
     });
 
     if (exported !== undefined) {

@@ -10,20 +10,20 @@ import { pairExports, type TypePair } from "./type-pairs.ts";
 /** Returns one line per breaking change, sorted. */
 export function typeBreaks(texts: { readonly earlier: string; readonly later: string }): readonly string[] {
   const { checker, pairs, gone } = pairExports(texts);
-  const breaks = pairs.flatMap((pair) => [...misfits(checker, pair), ...losses(checker, pair, new Set())]);
+  const breaks = pairs.flatMap((pair) => [...assignabilityErrors(checker, pair), ...removedParts(checker, pair, new Set())]);
   return [...new Set([...gone.map((name) => `${name} is gone`), ...breaks])].sort();
 }
 
 /** Reports assignability errors per field and per union member, so that an allowed difference hides no other. */
-function* misfits(checker: ts.TypeChecker, { name, kind, earlier, later }: TypePair): Generator<string> {
+function* assignabilityErrors(checker: ts.TypeChecker, { name, kind, earlier, later }: TypePair): Generator<string> {
   const isBuilt = kind === "type";
   if (!hasFields(checker, earlier) || !hasFields(checker, later)) {
-    const strangers = (from: ts.Type, to: ts.Type): readonly ts.Type[] =>
+    const unassignable = (from: ts.Type, to: ts.Type): readonly ts.Type[] =>
       casesOf(from).filter((each) => !checker.isTypeAssignableTo(each, to));
-    for (const each of strangers(later, earlier)) {
+    for (const each of unassignable(later, earlier)) {
       yield isBuilt ? `${name} has the new case ${caseName(checker, each)}` : `${name} has another type`;
     }
-    for (const each of isBuilt ? strangers(earlier, later) : []) yield `${name} rejects ${caseName(checker, each)}`;
+    for (const each of isBuilt ? unassignable(earlier, later) : []) yield `${name} rejects ${caseName(checker, each)}`;
     return;
   }
   const earlierFields = fieldsOf(checker, earlier);
@@ -39,7 +39,7 @@ function* misfits(checker: ts.TypeChecker, { name, kind, earlier, later }: TypeP
 }
 
 /** Reports removed fields and parameters, at any depth. */
-function* losses(
+function* removedParts(
   checker: ts.TypeChecker,
   { name, earlier, later }: Omit<TypePair, "kind">,
   seen: Set<ts.Type>,
@@ -56,7 +56,7 @@ function* losses(
     for (const [part, old] of partsOf(checker, type)) {
       const found = counterparts.flatMap((each) => partsOf(checker, each).get(part) ?? []);
       if (found[0] === undefined) yield `${name}${part} is gone`;
-      else yield* losses(checker, { name: name + part, earlier: old, later: found[0] }, seen);
+      else yield* removedParts(checker, { name: name + part, earlier: old, later: found[0] }, seen);
     }
   }
 }

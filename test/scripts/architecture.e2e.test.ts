@@ -24,7 +24,7 @@ function treeOf(files: Readonly<Record<string, string>>): string {
 
 const checkTree = (files: Readonly<Record<string, string>>): Promise<ImportReport> => checkImports(treeOf(files));
 
-const SOUND = {
+const VALID_TREE = {
   "src/base/index.ts": "export const one = 1;\n",
   "src/raft/index.ts": 'export { one as term } from "../base/index.ts";\nexport { two } from "./log.ts";\n',
   "src/raft/log.ts": "export const two = 2;\n",
@@ -33,10 +33,10 @@ const SOUND = {
 };
 
 test("the import check reports no violations for a valid source tree", async () => {
-  assert.deepEqual(await checkTree(SOUND), { violations: [], modules: 4 });
+  assert.deepEqual(await checkTree(VALID_TREE), { violations: [], modules: 4 });
 });
 
-const BREACHES: readonly { readonly rule: string; readonly file: string; readonly text: string }[] = [
+const VIOLATIONS: readonly { readonly rule: string; readonly file: string; readonly text: string }[] = [
   { rule: "layer-base", file: "src/base/up.ts", text: 'export { two } from "../raft/index.ts";\n' },
   { rule: "layer-raft", file: "src/raft/up.ts", text: 'import "../cli/main.ts";\n' },
   {
@@ -60,13 +60,13 @@ const BREACHES: readonly { readonly rule: string; readonly file: string; readonl
   { rule: "no-rule", file: "src/novel/index.ts", text: "export const three = 3;\n" },
 ];
 
-for (const { rule, file, text } of BREACHES) {
+for (const { rule, file, text } of VIOLATIONS) {
   test(`the import check reports ${rule} for ${file}: ${text.split("\n")[0]}`, async () => {
     const extra = {
       "src/lab/trace/index.ts": "export const one = 1;\n",
       "src/raft/log.test.ts": "export const test = 1;\n",
     };
-    const { violations } = await checkTree({ ...SOUND, ...extra, [file]: text });
+    const { violations } = await checkTree({ ...VALID_TREE, ...extra, [file]: text });
     assert.ok(
       violations.some((violation) => violation.startsWith(`${rule}: `)),
       `only ${JSON.stringify(violations)}`,
@@ -82,8 +82,8 @@ test("the import check fails if it finds no source files", async () => {
 
 test("a file that dependency-cruiser did not read is a violation", async () => {
   const blind: typeof cruise = async (_files, options) => cruise([], options);
-  const { violations } = await checkImports(treeOf(SOUND), { cruiser: blind });
-  assert.equal(violations.filter((violation) => violation.startsWith("unread: ")).length, Object.keys(SOUND).length);
+  const { violations } = await checkImports(treeOf(VALID_TREE), { cruiser: blind });
+  assert.equal(violations.filter((violation) => violation.startsWith("unread: ")).length, Object.keys(VALID_TREE).length);
 });
 
 /**

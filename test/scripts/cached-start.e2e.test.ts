@@ -22,7 +22,7 @@ import { runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const root = { skip: process.geteuid?.() !== 0 && "needs root" };
-const STRANGER = 4321;
+const OTHER_UID = 4321;
 
 /** A preload script that prints whether the program was compiled or loaded from the cache. */
 const SPY = `const vm = require("node:vm");
@@ -120,13 +120,13 @@ test("a code cache file that other users can write is replaced", async () => {
 
 test("a code cache file owned by another user is replaced", root, async () => {
   const program = await withFilledCache();
-  chownSync(program.file, STRANGER, STRANGER);
+  chownSync(program.file, OTHER_UID, OTHER_UID);
   assert.deepEqual([await program.run(), await program.run()], [COMPILED, CACHED]);
 });
 
 for (const { kind, options = {}, change } of [
   { kind: "that others can write", change: (cache: string) => chmodSync(cache, 0o707) },
-  { kind: "of another user", options: root, change: (cache: string) => chownSync(cache, STRANGER, STRANGER) },
+  { kind: "of another user", options: root, change: (cache: string) => chownSync(cache, OTHER_UID, OTHER_UID) },
   {
     kind: "that is a link",
     change(cache: string) {
@@ -227,7 +227,7 @@ test("a program run from the code cache keeps its exit status and stack traces",
 
 test("root creates no cache in another user's home directory", root, async () => {
   const installation = new Installation();
-  chownSync(installation.home, STRANGER, STRANGER);
+  chownSync(installation.home, OTHER_UID, OTHER_UID);
   assert.equal((await installation.start()).stdout, COMPILED);
   assert.equal(existsSync(path.join(installation.home, ".cache")), false);
 });

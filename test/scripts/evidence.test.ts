@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { compare } from "../../bench/peer/report.ts";
 import { outdatedFiles, type Page } from "../../scripts/evidence/blocks.ts";
 import { AVAILABILITY_COSTS, whereEtcdIsAhead } from "../../scripts/evidence/etcd-ahead.ts";
-import { describeStatus, measureParts, type SittingPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
+import { describeStatus, measureParts, type MeasurementPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
 import type { Part } from "../../scripts/evidence/part.ts";
 import { PERFORMANCE_PAGE } from "../../scripts/evidence/performance-blocks.ts";
 import type { PerformanceResults } from "../../scripts/evidence/performance-parts.ts";
@@ -100,7 +100,7 @@ function measuredPage(t: TestContext) {
     pagesRoot,
   };
   /** Runs one measurement, and resolves with the parts that it called. */
-  const sit = async (commit: string, changes: Partial<SittingPlan<Results>> = {}): Promise<string[]> => {
+  const runParts = async (commit: string, changes: Partial<MeasurementPlan<Results>> = {}): Promise<string[]> => {
     const hasPassed = await measureParts<Results>({
       ...selection,
       commit,
@@ -121,18 +121,18 @@ function measuredPage(t: TestContext) {
       /\d+ cores of .*? and Node \d+\.\d+\.\d+/g,
       "Node N",
     );
-  return { selection, pausing, sit, text };
+  return { selection, pausing, runParts, text };
 }
 
 test("measureParts runs each part once per release, and repeats a single part on request", async (t) => {
-  const { selection, sit, text } = measuredPage(t);
+  const { selection, runParts, text } = measuredPage(t);
   assert.equal(describeStatus(selection), "still to measure: one (3 min), two (3 min)");
-  assert.deepEqual(await sit("a"), ["one", "two"]);
+  assert.deepEqual(await runParts("a"), ["one", "two"]);
   assert.match(text(), /^Measured for release 1\.0\.0 at commit a, on Node N\. /m);
-  assert.deepEqual(await sit("b"), []);
-  assert.deepEqual(await sit("c", { names: ["two"], restart: true }), ["two"]);
-  assert.deepEqual(await sit("d", { names: ["two"], seeds: 7 }), ["two"]);
-  assert.deepEqual(await sit("e", { names: ["two"], seeds: 7 }), []);
+  assert.deepEqual(await runParts("b"), []);
+  assert.deepEqual(await runParts("c", { names: ["two"], restart: true }), ["two"]);
+  assert.deepEqual(await runParts("d", { names: ["two"], seeds: 7 }), ["two"]);
+  assert.deepEqual(await runParts("e", { names: ["two"], seeds: 7 }), []);
   assert.equal(describeStatus(selection), "measured for release 1.0.0: one, two");
   const origins = "Measured for release 1.0.0 at commit a, on Node N (`one`); at commit d, on Node N (`two`).";
   assert.ok(text().includes(origins));
@@ -140,31 +140,31 @@ test("measureParts runs each part once per release, and repeats a single part on
 });
 
 test("measureParts reruns every part for a new release, and the page shows each result's release", async (t) => {
-  const { pausing, sit, text } = measuredPage(t);
-  await sit("a");
+  const { pausing, runParts, text } = measuredPage(t);
+  await runParts("a");
   pausing.add("two");
-  assert.deepEqual(await sit("b", { release: "2.0.0" }), ["one", "two"]);
+  assert.deepEqual(await runParts("b", { release: "2.0.0" }), ["one", "two"]);
   assert.match(text(), /release 2\.0\.0 at commit b, on Node N \(`one`\)\. Measured for release 1\.0\.0 at commit a/);
   pausing.clear();
-  assert.deepEqual(await sit("b", { release: "2.0.0" }), ["two resumed"]);
+  assert.deepEqual(await runParts("b", { release: "2.0.0" }), ["two resumed"]);
   assert.doesNotMatch(text(), /1\.0\.0/);
 });
 
 test("an interrupted measurement resumes at the same commit, and discards its progress at another", async (t) => {
-  const { selection, pausing, sit } = measuredPage(t);
-  await sit("a");
+  const { selection, pausing, runParts } = measuredPage(t);
+  await runParts("a");
   assert.equal(unfinishedCommit(selection), undefined);
-  assert.deepEqual(await sit("b", { restart: true, interrupted: AbortSignal.abort() }), []);
+  assert.deepEqual(await runParts("b", { restart: true, interrupted: AbortSignal.abort() }), []);
   assert.equal(unfinishedCommit(selection), "b");
   assert.equal(describeStatus(selection), "still to measure at commit b: one (3 min), two (3 min)");
   pausing.add("one").add("two");
-  assert.deepEqual(await sit("b"), ["one", "two"]);
-  assert.deepEqual(await sit("b"), ["one resumed", "two resumed"]);
-  assert.deepEqual(await sit("b", { names: ["one"], restart: true }), ["one"]);
-  assert.deepEqual(await sit("c", { names: ["one"] }), ["one"]);
+  assert.deepEqual(await runParts("b"), ["one", "two"]);
+  assert.deepEqual(await runParts("b"), ["one resumed", "two resumed"]);
+  assert.deepEqual(await runParts("b", { names: ["one"], restart: true }), ["one"]);
+  assert.deepEqual(await runParts("c", { names: ["one"] }), ["one"]);
   assert.throws(() => unfinishedCommit(selection), /unfinished at different commits/);
   pausing.clear();
-  assert.deepEqual(await sit("c"), ["one resumed", "two"]);
+  assert.deepEqual(await runParts("c"), ["one resumed", "two"]);
   assert.equal(existsSync(path.join(selection.pagesRoot, "docs/evidence/page/unfinished")), false);
 });
 

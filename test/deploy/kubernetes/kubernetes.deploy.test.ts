@@ -48,7 +48,7 @@ describe("Kubernetes", { skip, concurrency: 3 }, () => {
       await scenario(namespace, async (step, action) => {
         let hasPassed = false;
         await context.test(step, LIMIT, async () => {
-          await namespace.explaining(action);
+          await namespace.withDiagnostics(action);
           hasPassed = true;
         });
         assert.ok(hasPassed, `the step "${step}" failed`);

@@ -140,7 +140,7 @@ export class Namespace {
   }
 
   /** Runs `action`, aborting if the cluster fails. Adds the pods' states and logs to any error. */
-  async explaining(action: () => Promise<void>): Promise<void> {
+  async withDiagnostics(action: () => Promise<void>): Promise<void> {
     try {
       await Promise.race([action(), this.kubernetes.failed]);
     } catch (error) {

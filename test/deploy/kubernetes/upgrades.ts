@@ -56,7 +56,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     const list = JSON.stringify({ apiVersion: "v1", kind: "List", items });
     await staging.succeeds("kubectl", ["create", "--filename=-"], list);
     const copy = new Release(staging);
-    await staging.explaining(() => copy.ready(3));
+    await staging.withDiagnostics(() => copy.ready(3));
     await using client = new Client({ endpoints: [`${copy.serviceHost}:2379`] });
     assert.deepEqual((await eventually("the copy serves", () => client.get("app/", { prefix: true }))).kvs, []);
     await staging.kubectl("delete", "statefulset", NAME);

@@ -51,7 +51,7 @@ export class Section {
   }
 
   /** Skips a block that the test cannot run. Fails unless the block starts with `beginning`. */
-  excuse(beginning: string, reason: string): void {
+  skipBlock(beginning: string, reason: string): void {
     assert.ok(this.next().text.startsWith(beginning), `${this.#name} lacks the block to skip ("${reason}")`);
   }
 

@@ -2,7 +2,7 @@
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
-export const coincidenceBugs: readonly PlantedBug[] = [
+export const lateResponseBugs: readonly PlantedBug[] = [
   memberBug(
     {
       name: "lease-answer-of-earlier-life",

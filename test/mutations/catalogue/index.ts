@@ -12,7 +12,7 @@ import { blindStartBugs } from "./blind-start.ts";
 import { blindTransportBugs } from "./blind-transport.ts";
 import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
-import { coincidenceBugs } from "./coincidences.ts";
+import { lateResponseBugs } from "./coincidences.ts";
 import { commandBugs } from "./commands.ts";
 import { diskBugs } from "./disks.ts";
 import { electionBugs } from "./elections.ts";
@@ -23,13 +23,13 @@ import { leaseBugs } from "./leases.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
-import { promiseBugs } from "./promises.ts";
-import { bugsReadAfresh } from "./read-afresh.ts";
+import { guaranteeBugs } from "./promises.ts";
+import { blindRaftBugs } from "./read-afresh.ts";
 import { readBugs } from "./reads.ts";
 import { repairBugs } from "./repairs.ts";
 import { replicationBugs } from "./replication.ts";
 import { shellBugs } from "./shells.ts";
-import { shortCutBugs } from "./short-cuts.ts";
+import { fastPathBugs } from "./short-cuts.ts";
 import { snapshotBugs } from "./snapshots.ts";
 import { storeBugs } from "./stores.ts";
 import { watchBugs } from "./watches.ts";
@@ -59,15 +59,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...leaseBugs,
   ...wholeMemberBugs,
   ...logBugs,
-  ...bugsReadAfresh,
-  ...coincidenceBugs,
+  ...blindRaftBugs,
+  ...lateResponseBugs,
   ...clientAndApiBugs,
   ...bugsWrittenBlind,
   ...joinBugs,
   ...repairBugs,
   ...diskBugs,
-  ...shortCutBugs,
-  ...promiseBugs,
+  ...fastPathBugs,
+  ...guaranteeBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** The bugs that may be used to tune fault injection and checkers. The others are held out for evaluation. */

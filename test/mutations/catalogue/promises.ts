@@ -8,7 +8,7 @@ function bug(number: number, name: string, does: string, patch: Patch): PlantedB
   return { system: "full", number, name, does, patches: [patch], kind: "S", ceiling: 1000 };
 }
 
-export const promiseBugs: readonly PlantedBug[] = [
+export const guaranteeBugs: readonly PlantedBug[] = [
   bug(740, "later-pages-are-current", "a list reads each page at the current revision", {
     file: PAGES,
     find: "{ rangeEnd, limit, revision, signal }",

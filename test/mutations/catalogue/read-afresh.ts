@@ -4,7 +4,7 @@ import type { PlantedBug } from "../planted-bug.ts";
 
 const MEMBERSHIP = "src/raft/membership.ts";
 
-export const bugsReadAfresh: readonly PlantedBug[] = [
+export const blindRaftBugs: readonly PlantedBug[] = [
   {
     name: "loyalty-to-a-known-leader",
     number: 131,

@@ -13,7 +13,7 @@ function bug(system: System, number: number, name: string, does: string, patch: 
   return { system, number, name, does, patches: [patch], kind: "S", ceiling: system === "core" ? 5000 : 1000 };
 }
 
-export const shortCutBugs: readonly PlantedBug[] = [
+export const fastPathBugs: readonly PlantedBug[] = [
   bug("core", 700, "any-follower-confirms-leader", "one follower's read confirms leadership among five voters", {
     file: READ_INDEX,
     find: "isQuorum(stateMachine.memberships.current, { has })",
