@@ -50,7 +50,7 @@ test("a shard resumes after kill -9, and the merge has each run once, in every f
   const changed = await keelson(shard(1));
   assert.match(
     changed.stderr,
-    /^keelson: --resume: shards\/1\.json is of another campaign \(the digest of the replica's files/,
+    /^keelson: --resume: shards\/1\.json is from another campaign \(the digest of the replica's files/,
   );
   assert.equal((JSON.parse(read("shards/1.json")) as JsonReport).runs.length, 2, "the report is kept");
 });

@@ -48,7 +48,7 @@ test("snapshot save --make-room deletes the oldest snapshots, but none if that w
 
   const saved = await saveOnFullDisk();
   assert.deepEqual(saved.years, ["2002", "2003", "new"], saved.stderr);
-  assert.match(saved.stderr, /has no room .* fewer than --keep remain/);
+  assert.match(saved.stderr, /has no space .* fewer than --keep remain/);
 
   for (const key of ["b", "c", "d"]) await grow(key);
   const failed = await saveOnFullDisk();

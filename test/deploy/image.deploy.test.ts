@@ -118,7 +118,7 @@ describe("container image", { skip: skipWithoutImage() }, () => {
     assert.equal(await watch.stop("SIGTERM"), 0);
 
     await using simulate = image.start({ args: ["simulate", "--minutes", "10", "--jobs", "1"] });
-    await simulate.prints("seeds from", { on: "stderr" });
+    await simulate.prints("starting at seed", { on: "stderr" });
     assert.equal(await simulate.stop("SIGTERM"), 143);
   });
 

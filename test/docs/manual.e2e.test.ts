@@ -83,7 +83,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await hosts[1].paste(section.next());
     await putData(hosts[0]);
     await assertCluster(hosts);
-    for (const { member } of hosts) assert.doesNotMatch(member.output, /listens only on|this member alone/);
+    for (const { member } of hosts) assert.doesNotMatch(member.output, /listens only on|(a new|holds a) single-member cluster/);
   });
 
   // The users are added to the cluster with TLS, in the order of the page.
@@ -128,7 +128,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     const d = await site.host("d");
     const join = printedCommand(await a.paste({ language: "sh", text: ADD_D }));
     await startAll([d], "keelson serve --data-dir d.etcd --listen-peer-urls http://10.0.0.4:2380");
-    assert.match(d.member.output, /starting a new cluster with this member alone/);
+    assert.match(d.member.output, /starting a new single-member cluster/);
     await d.stop();
     await startAll([d], join);
     assert.match(d.member.output, /--initial-cluster is ignored/);

@@ -94,7 +94,7 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
     await c.logs(section.next());
     assert.equal(await c.machine.run("keelson get data/1 --consistency s"), "data/1\none\n");
     await c.machine.run("rm /var/filler; mount -o remount,size=512m /var");
-    await c.member.prints("the disk has room again");
+    await c.member.prints("the disk has free space again");
     await c.machine.run("until keelson endpoint health; do sleep 0.2; done");
     await assertCluster([c, a, b]);
   });

@@ -59,7 +59,7 @@ test("a volume that history has filled opens with all acknowledged writes, and r
     assert.ok(Number((await db.getKey("round")).text) >= at - 1);
     await putAgain(db);
     for (let megabytes = 0; megabytes < 64; megabytes++) await putAll(db, "cart/");`);
-  assert.match(log, /shortened the log to win room/);
+  assert.match(log, /compacted the log to reclaim space/);
 });
 
 test(
@@ -100,7 +100,7 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
       // On a busy machine, an unused preallocated WAL segment may be left over. The volume must be large enough for the
       // second startup even then, or that startup would already shorten the log.
       const log = onSmallVolume(program, { mib: 160 });
-      assert.equal(log.match(/shortened the log to win room/g)?.length, 1, log);
+      assert.equal(log.match(/compacted the log to reclaim space/g)?.length, 1, log);
     },
   );
 }

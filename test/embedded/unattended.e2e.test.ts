@@ -196,7 +196,7 @@ test("two directories with data cannot form one cluster, and can still be opened
     t.after(() => db.stop());
     return db.ready();
   });
-  await assert.rejects(Promise.race([a.ready(), b]), /holds a member that is alone, and there is other data at [ab];/);
+  await assert.rejects(Promise.race([a.ready(), b]), /holds a single-member cluster, but there is other data at [ab];/);
   await a.stop();
   await using alone = await open({ dir: first });
   assert.equal((await alone.getKey("key"))?.text, "a");

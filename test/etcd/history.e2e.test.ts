@@ -33,6 +33,6 @@ test("client.history against etcd returns the full history or fails as unimpleme
     await read();
     assert.deepEqual(changes, ["put", "delete"]);
   } else {
-    await assert.rejects(read, { code: "unimplemented", message: /doesn't tell when a history is complete/ });
+    await assert.rejects(read, { code: "unimplemented", message: /cannot report when a watch has delivered the complete history/ });
   }
 });

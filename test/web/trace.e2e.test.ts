@@ -472,7 +472,7 @@ test("`keelson check --html` writes a page that shows the non-linearizable opera
   page.on("request", (request) => asked.push(request.url()));
   await page.goto(pathToFileURL(saved).href);
   await title(page, "read() -> 7 by b cannot be linearized");
-  await page.getByText("No order that the times allow lets read() -> 7 take effect").waitFor();
+  await page.getByText("No order that respects real time lets read() -> 7 take effect").waitFor();
   await page.getByText("Called at 5.123, returned at 6, line 4.").waitFor();
   await page.getByText("No operation ever wrote 7.").waitFor();
   await assertAccessible(page);
@@ -513,7 +513,7 @@ test("the app view opens on the key named in the error, or says that no key is n
   await named.getByText('delete "sessions/7"').waitFor();
   assert.deepEqual(await named.locator("thead th").allTextContents(), ["time", "logout", "web", "test and cluster"]);
   const { page: unnamed } = await openReplay(failingWith("it is wrong"));
-  await unnamed.getByText("The error names no key").waitFor();
+  await unnamed.getByText("The error message mentions no key").waitFor();
   assert.equal(await unnamed.locator("[data-reported]").count(), 1);
 });
 

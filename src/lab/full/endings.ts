@@ -14,7 +14,7 @@ export interface CallErrorSpec {
 export const CALL_ERRORS = {
   // The client and its connection.
   "deadline exceeded": { text: /^context deadline exceeded$/, code: "deadline-exceeded", outcome: "unknown" },
-  cancelled: { text: /^the program gave up waiting/, code: "cancelled", outcome: "either" },
+  cancelled: { text: /^the call was aborted by its signal/, code: "cancelled", outcome: "either" },
   "client closed": { text: /^the client is closed/, code: "cancelled", outcome: "either" },
   "connection lost": outage(/^the connection was lost$/),
   "no member reached": refusal("unavailable", /^(no endpoint can be reached|the call timed out in the client's queue)/),

@@ -148,7 +148,7 @@ test("an invalid flag value gives a one-line error with the flag, the value and 
 
 test("unsupported settings are rejected, unless their value disables the feature", () => {
   assert.match(refusal(["--auth-token", "jwt,key=a"]), /allowed: simple, or jwt,sign-method=/);
-  assert.match(refusal(["--auth-token", "jwt,sign-method=RS256"]), /it needs a key: priv-key=FILE/);
+  assert.match(refusal(["--auth-token", "jwt,sign-method=RS256"]), /JWT needs a key: priv-key=FILE/);
   assert.match(refusal([], { ETCD_CA_FILE: "ca.pem" }), /^ETCD_CA_FILE is not supported: use --trusted-ca-file/);
   const { warnings } = loadConfig(["--auto-tls=false", "--auth-token=simple", "--proxy=off"], {});
   assert.deepEqual(warnings, []);

@@ -105,7 +105,7 @@ test("the client rejects a server certificate that has expired or is only for cl
   await using old = await start(expired, { isMutual: false });
   assert.equal(await put(`https://${old.endpoint}`, { ca }), "the server's certificate has expired; renew it");
   await using client = await start(alice, { isMutual: false });
-  assert.equal(await put(`https://${client.endpoint}`, { ca }), "the server's certificate is not one for servers");
+  assert.equal(await put(`https://${client.endpoint}`, { ca }), "the server's certificate is not valid for server authentication");
 });
 
 test("the client explains a missing or untrusted client certificate", async () => {

@@ -215,7 +215,7 @@ test("the error for an oversized Txn response states that the transaction was ap
   const success = [...Array.from({ length: 100 }, () => range), put];
   assert.deepEqual(await failureOf(client.call(KV, "txn", { success })), {
     code: 8,
-    details: "the request was carried out, but the answer is too large",
+    details: "the request was carried out, but the response is too large",
   });
   assert.equal((await client.call(KV, "range", { key: bytes("k") })).count, 1n);
 });

@@ -35,7 +35,7 @@ scenario("a waiter whose key was deleted doesn't get the lock", async (run, clie
   );
   await lock.release();
   await run.sleep(1000);
-  assert.match(waiter.state, /the lease ended while waiting/);
+  assert.match(waiter.state, /its key was deleted while waiting/);
 });
 
 scenario("a lock holder detects that its key was deleted before its watch started", async (run, client) => {

@@ -33,7 +33,7 @@ async function restart(initialClusterState: "auto" | "new", count: number) {
 test("with --initial-cluster-state=auto, a restarted majority waits ten election timeouts for the third member", async () => {
   const { ms, log } = await restart("auto", 2);
   assert.ok(ms >= 10_000 && ms < 15_000, `${ms} ms`);
-  assert.match(log, /delays the election for up to 10 s after its start: no answer from \w+, whose log may be newer/);
+  assert.match(log, /delays the election for up to 10 s after its start: no response from \w+, whose log may be newer/);
 });
 
 test("the first election is not delayed if all members restart, or with --initial-cluster-state=new", async () => {

@@ -353,7 +353,7 @@ test("a peer message with an impossible term or an invalid command changes neith
   const entry = { type: "command", index: commitIndex + 1, term: term + 1, command: bytes("garbage") } as const;
   const place = { prevLogIndex: commitIndex, prevLogTerm: term, leaderCommit: commitIndex + 1 };
   const append = { ...ends, ...place, term: term + 1, sentAt: 0, round: 1, replyWanted: true, entries: [entry] };
-  assert.match(replica.receive({ type: "AppendEntries", ...append }, now) ?? "", /entry \d+ is no command/);
+  assert.match(replica.receive({ type: "AppendEntries", ...append }, now) ?? "", /entry \d+ is not a command/);
   assert.deepEqual([replica.term, replica.commitIndex], [term, commitIndex]);
   cluster.propose(leaderOf(cluster), put("still", "there"));
   requireSameStores(cluster);

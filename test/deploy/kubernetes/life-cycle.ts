@@ -80,7 +80,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
   await step("scaling from 3 to 5 reuses the retained claims, and scaling back to 3 works", async () => {
     await release.apply("upgrade", { backup: { schedule: "* * * * *", keep: 1 } }, "--no-hooks"); // for a later step
     assert.deepEqual(await scale(5), [3, 4]);
-    assert.match(kubelet.workerOf(release.pod(4)).log, /moved the data of the removed member aside/);
+    assert.match(kubelet.workerOf(release.pod(4)).log, /quarantined the data of the removed member/);
     await deleteMovedAside(release.pod(4));
     assert.deepEqual(await scale(3), []);
     await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members.*restore a backup/);
@@ -158,7 +158,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
 
   const restore = { file: "latest", bumpRevision: 1_000_000_000 };
   await step("a restore is rejected in an upgrade, and while old claims exist", async () => {
-    await release.assertRefuses("upgrade", { restore }, /acts only in `helm install`/);
+    await release.assertRefuses("upgrade", { restore }, /runs only during `helm install`/);
     await release.uninstall();
     await witness[Symbol.asyncDispose]();
     await release.assertRefuses("install", { restore }, /the claim data-etcd-0 exists.*second cluster/);

@@ -220,7 +220,7 @@ async function users(anyone: Clients, as: (user: string, password?: string) => C
   ]);
   await assert.rejects(collect(ann.proxied.history("app/a")), {
     code: "unimplemented",
-    message: /^the gRPC proxy doesn't tell when a history is complete.* permission denied; connect directly/,
+    message: /^the gRPC proxy cannot report when a watch has delivered.* permission denied; connect directly/,
   });
 
   const admin = root.proxied.auth;

@@ -78,7 +78,7 @@ test("the batch summary shows the failed seed, rule, details, replay command and
     /failed seed 13: ghost: R0 nothing is made up at 1\.234 s of virtual time\n {2}it was\n {2}again: {2}keelson simulate --seed 13\n/,
   );
   assert.match(text, /failed seed 14: exception: .*\n {2}TypeError: a planted mistake\n/);
-  assert.match(text, /failed seed 15: died: .*\n {2}the worker ended: SIGKILL\n {2}last words\n/);
+  assert.match(text, /failed seed 15: died: .*\n {2}the worker exited: SIGKILL\n {2}last words\n/);
   assert.match(text, / 12 {2}elections won\n/);
   assert.match(text, /never reached, and therefore untested:\n(?: +0 {2}.*\n)* +0 {2}snapshots installed\n/);
 });

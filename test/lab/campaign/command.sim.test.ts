@@ -49,24 +49,24 @@ function reportIn(file: string): CampaignReport {
 
 for (const [words, message] of [
   [["--seeds", "9..3"], /--seeds.*'9\.\.3'.*ends before it begins\. Allowed: 3\.\.9/],
-  [["--seeds", "many"], /--seeds.*Allowed: a range as 1\.\.1000/],
+  [["--seeds", "many"], /--seeds.*Allowed: a range such as 1\.\.1000/],
   [["--minutes", "0"], /--minutes.*Allowed: minutes, more than 0/],
   [["--jobs", "0"], /--jobs.*Allowed: an integer from 1 to 256/],
   [["--replicas", "10"], /--replicas.*Allowed: an integer from 1 to 9/],
-  [["--seed", "1", "--seeds", "1..2"], /--seed and --seeds exclude each other/],
-  [["--seed", "1", "--minutes", "1"], /--seed and --minutes exclude each other/],
+  [["--seed", "1", "--seeds", "1..2"], /--seed and --seeds are mutually exclusive/],
+  [["--seed", "1", "--minutes", "1"], /--seed and --minutes are mutually exclusive/],
   [["--trace", "t.jsonl"], /--trace needs --seed/],
   [["--exhaustive", "elections=2"], /--exhaustive.*Allowed: timeouts/],
-  [["--exhaustive", "--seeds", "1..2"], /--exhaustive and --seeds exclude each other/],
+  [["--exhaustive", "--seeds", "1..2"], /--exhaustive and --seeds are mutually exclusive/],
   [["--seed", "1", "--trace", "/dev/null/t.jsonl"], /--trace: .*\/dev\/null/],
   [["--seed", "1", "--config", "all", "--trace", "t.jsonl"], /--trace needs a single config/],
   [["--system", "store"], /--system.*'store'.*Allowed choices are core, members/],
-  [["--system", "full", "--config", "all"], /--config and --system full exclude each other/],
-  [["--system", "join", "--config", "all"], /--config and --system join exclude each other/],
-  [["--system", "full", "--exhaustive"], /--exhaustive and --system full exclude each other/],
-  [["--system", "members", "--config", "all"], /--config and --system members exclude each other/],
+  [["--system", "full", "--config", "all"], /--config and --system full are mutually exclusive/],
+  [["--system", "join", "--config", "all"], /--config and --system join are mutually exclusive/],
+  [["--system", "full", "--exhaustive"], /--exhaustive and --system full are mutually exclusive/],
+  [["--system", "members", "--config", "all"], /--config and --system members are mutually exclusive/],
   [["--config", "crash-9"], /there is no config "crash-9"; give a file, all, or one of simple-1/],
-  [["--config", "crash-1", "--replicas", "3"], /--replicas is for clusters/],
+  [["--config", "crash-1", "--replicas", "3"], /--replicas cannot be used with --config/],
   [["--resume"], /--resume needs --report/],
   [["--report", "/dev/null/r.json"], /--report \/dev\/null\/r\.json: /],
   [["surplus"], /too many arguments/],
@@ -82,7 +82,7 @@ for (const [words, message] of [
 
 for (const [words, message] of [
   [["--sed", "3"], /^keelson: unknown option '--sed' .*; allowed: --seeds, .*\n$/],
-  [["--seed", "1", "--seeds", "1..2"], /^keelson: --seed and --seeds exclude each other\n$/],
+  [["--seed", "1", "--seeds", "1..2"], /^keelson: --seed and --seeds are mutually exclusive\n$/],
 ] as const) {
   test(`simulate exits with status 2 for ${words.join(" ")}`, () => {
     const { status, stdout, stderr } = simulate(...words);
@@ -133,7 +133,7 @@ test("simulate --seeds prints results and coverage, and a resumed batch has the 
   assert.deepEqual(seeds, [{ from: 1, to: 4 }]);
   assert.deepEqual({ ...resumed, busyMs: 0 }, { ...straight, busyMs: 0 }, "in two parts or in one");
   const other = simulate("--seeds", "1..4", "--twice", "--report", "cluster.json", "--resume");
-  assert.match(other.stderr, /^keelson: --resume: cluster\.json is of another campaign .*\n$/);
+  assert.match(other.stderr, /^keelson: --resume: cluster\.json is from another campaign .*\n$/);
   assert.equal(other.status, 2);
 });
 

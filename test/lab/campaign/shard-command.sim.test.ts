@@ -70,7 +70,7 @@ test("a killed shard resumes, cannot be merged until it finishes, and exits with
   const other = await keelson(`${command} --shard 2/2 --report killed/1.json --resume`);
   assert.match(
     other.stderr,
-    /^keelson: --resume: killed\/1\.json is of another campaign \(--shard is 1\/2 there, but 2\/2 here\)/,
+    /^keelson: --resume: killed\/1\.json is from another campaign \(--shard is 1\/2 there, but 2\/2 here\)/,
   );
 
   const resumed = await keelson(shard(1));
@@ -97,16 +97,16 @@ function file(name: string, content: string): string {
 }
 
 for (const [command, words, message] of [
-  [simulateCommand, ["--shard", "2"], /Allowed: I\/N as 2\/4/],
-  [simulateCommand, ["--shard", "1/0"], /Allowed: I\/N as 2\/4/],
+  [simulateCommand, ["--shard", "2"], /Allowed: I\/N, such as 2\/4/],
+  [simulateCommand, ["--shard", "1/0"], /Allowed: I\/N, such as 2\/4/],
   [simulateCommand, ["--shard", "5/4"], /^--shard 5\/4: I must be from 1 to 4$/],
   [simulateCommand, ["--shard", "0/4"], /from 1 to 4; to count from 0, add --shard-base 0$/],
   [simulateCommand, ["--shard", "4/4", "--shard-base", "0"], /I must be from 0 to 3$/],
   [simulateCommand, ["--shard-base", "0"], /--shard-base needs --shard/],
-  [simulateCommand, ["--shard", "1/2", "--seed", "1"], /--shard and --seed exclude/],
-  [simulateCommand, ["--shard", "1/2", "--minutes", "1"], /--shard and --minutes exclude/],
-  [simulateCommand, ["--shard", "1/2", "--exhaustive"], /--shard and --exhaustive exclude/],
-  [simulateCommand, ["--shard", "1/2", "--stop-on-failure"], /--shard and --stop-on-failure exclude/],
+  [simulateCommand, ["--shard", "1/2", "--seed", "1"], /--shard and --seed are mutually exclusive/],
+  [simulateCommand, ["--shard", "1/2", "--minutes", "1"], /--shard and --minutes are mutually exclusive/],
+  [simulateCommand, ["--shard", "1/2", "--exhaustive"], /--shard and --exhaustive are mutually exclusive/],
+  [simulateCommand, ["--shard", "1/2", "--stop-on-failure"], /--shard and --stop-on-failure are mutually exclusive/],
   [mergeCommand, [at("missing.json")], /cannot read .*missing\.json: no such file/],
   [mergeCommand, [at("none")], /none has no \*\.json file/],
   [mergeCommand, [file("empty.json", "")], /empty\.json is empty: its shard is unfinished/],

@@ -64,10 +64,10 @@ const REPLACEMENT = by("replacements", "a change of members ends");
 const COMMON = "calls/common-options.test.ts";
 const signal = inTest(
   "promises/calls.test.ts",
-  "without an answer > a signal ends every call at once, and only a write is indeterminate",
+  "when the server does not respond > a signal aborts every call immediately, and only writes are indeterminate",
 );
 const RANGE = inTest(COMMON, "every method that takes a range selects the same keys");
-const PAST = inTest(COMMON, "getKey reads the past, and a member's own copy");
+const PAST = inTest(COMMON, "getKey supports reads at an earlier revision and serializable reads");
 
 const SELECTING = {
   call: READ,
@@ -128,7 +128,7 @@ const CLIENT: Rows<Client> = {
     progressNotify: WATCH,
     requireLeader: inTest(
       "promises/watches.test.ts",
-      "it leaves a member without a leader, unless requireLeader is false",
+      "a watcher fails over from a member without a leader, unless requireLeader is false",
     ),
     signal: by("watches", "every call ends"),
   },
@@ -198,10 +198,10 @@ export const CLIENT_OPTIONS: Readonly<Record<Exclude<keyof ClientOptions, "diale
   requestTimeoutMs: by("stage", "a call fails by its deadline"),
   dialKeepAliveTimeMs: by("stage", "clients leave a hung member"),
   dialKeepAliveTimeoutMs: by("stage", "clients leave a hung member"),
-  dialTimeoutMs: inTest("suite/errors.ts", "a write that reaches no member fails for certain"),
+  dialTimeoutMs: inTest("suite/errors.ts", "a write that reaches no member fails definitively"),
   tls: inTest(
     "connection/tls.e2e.test.ts",
-    "the client shows its certificate; without a scheme, the option `tls` decides",
+    "the client presents its certificate, and the tls option enables TLS for endpoints without a scheme",
   ),
 };
 

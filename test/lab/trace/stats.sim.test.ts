@@ -54,7 +54,7 @@ test("trace stats prints every section as text", () => {
   const { status, stdout } = keelsonTrace(["stats", small]);
   assert.equal(status, 0);
   for (const line of [
-    "36 events in 0.260 s, 138.5 a second",
+    "36 events in 0.260 s, 138.5 per second",
     "  n1/n3       2          1        1",
     "elections: 1, pre-votes: 0, highest term: 1",
     "  n1          1   0.160  0.220",

@@ -73,7 +73,7 @@ test("the leader reports a voter whose disk was wiped, and replicates nothing to
   const advice = `member ${follower} has lost its log: remove it, and add it under a new id`;
   assert.deepEqual(warnings, [`warning: node ${leader.status.id}: ${advice}`]);
   const refusal = leader.node.refusalOfMembership([{ type: "add-voter", id: follower }]);
-  assert.match(refusal?.detail ?? "", /not this cluster's/);
+  assert.match(refusal?.detail ?? "", /was lost or belongs to another cluster/);
 
   cluster.start(follower, before === undefined ? {} : { past: before.past });
   cluster.tick(5);
@@ -105,10 +105,10 @@ test("a learner with another cluster's log is reported and cannot be promoted, a
   assert.equal(refusal.accepted ? "" : refusal.reason, "invalid-change");
   assert.ok(
     logger.lines.includes(
-      `warning: node D: what is committed here contradicts the log of ${present.status.id}: a disk has lost entries, or belongs to another cluster`,
+      `warning: node D: the committed log here contradicts the log of ${present.status.id}: a disk has lost entries, or belongs to another cluster`,
     ),
   );
-  assert.ok(logger.lines.some((line) => line.includes("member D has committed what contradicts this log")));
+  assert.ok(logger.lines.some((line) => line.includes("member D has committed entries that conflict with this log")));
   assert.deepEqual(stranger.node.lastIndex, 10, "its own log stays as it was");
 
   const empty = cluster.start("D", { voters: [] });
@@ -136,9 +136,9 @@ test("a follower drops invalid Raft messages and logs each reason once", () => {
     [append({ term: 3, from: "A" }), /own id/],
     [append({ term: 3, from: "C" }), /term 3 is led by B/],
     [append({ term: 3, ...last, entries: log([3], 4) }), /entry 4 follows entry 2/],
-    [append({ term: 3, ...last, entries: log([3, 2], 3) }), /the term falls at entry 4/],
-    [append({ term: 3, ...last, entries: log([4], 3) }), /entry 3 is of a later term/],
-    [{ ...snapshot, lastIncludedTerm: 4, totalBytes: 4 }, /the snapshot is of a later term/],
+    [append({ term: 3, ...last, entries: log([3, 2], 3) }), /the term decreases at entry 4/],
+    [append({ term: 3, ...last, entries: log([4], 3) }), /entry 3 has a higher term/],
+    [{ ...snapshot, lastIncludedTerm: 4, totalBytes: 4 }, /the snapshot has a higher term/],
     [{ ...snapshot, lastIncludedTerm: 3, totalBytes: 3 }, /the chunk ends after the snapshot/],
   ];
   const before = follower.status;
@@ -156,7 +156,7 @@ test("a Raft node logs each role change during elections", () => {
   const replica = leader({ logger });
   replica.step(append({ term: 2, from: "C" }));
   assert.deepEqual(logger.lines, [
-    "node A asks for support for term 1",
+    "node A starts a pre-vote for term 1",
     "node A is a candidate in term 1",
     "node A leads term 1",
     "node A follows C in term 2",

@@ -107,9 +107,9 @@ test("the default datagram transport sets mayOvertake on no message", () => {
 
 test("raftConfig rejects an unknown transport, and the stream transport with thrifty replication", () => {
   assert.throws(() => raftConfig({ id: "A", transport: "tcp" as "stream" }), {
-    message: "transport is tcp; allowed is datagram or stream",
+    message: "transport is tcp; expected datagram or stream",
   });
   assert.throws(() => raftConfig({ id: "A", transport: "stream", replication: "thrifty" }), {
-    message: "transport is stream; allowed with thrifty replication is datagram",
+    message: "transport is stream; thrifty replication requires datagram",
   });
 });

@@ -36,7 +36,7 @@ test("unanimousStartTicks delays an election with only a majority, and the missi
   const ms = electionMs(restarted({ logger: { info: () => undefined, warn: (line) => warnings.push(line) } }), ["B"]);
   assert.ok(ms >= 10_000 && ms < 12_000, `${ms} ms`);
   assert.deepEqual(warnings, [
-    "node A: delays the election for up to 10 s after its start: no answer from C, whose log may be newer",
+    "node A: delays the election for up to 10 s after its start: no response from C, whose log may be newer",
   ]);
 });
 

@@ -42,14 +42,14 @@ describe("cluster isolation", { concurrency: 2 }, () => {
     m3.addFlags("--initial-cluster-state=auto");
     await cluster.startMembers([m3]);
     for (const process of [empty, clone, foreign]) process.start();
-    await empty.logs(/the leader rejected the join request: another process answers at/);
+    await empty.logs(/the leader rejected the join request: another process responds at/);
     await clone.logs(/is running, so this directory is a copy of its data/);
     await foreign.logs(/a cluster with another --initial-cluster-token/);
 
     await Promise.all([clone, foreign, full, m3].map((process) => process.kill()));
     const seen = full.log.length;
     full.start();
-    await empty.logs(/the leader rejected the join request: it cannot call/);
+    await empty.logs(/the leader rejected the join request: it cannot connect to/);
     await eventually("the copy still waits", () => /is a copy/.test(full.log.slice(seen)));
     await cluster.startMembers([m3]);
     assert.deepEqual(await idsIn(client), before);

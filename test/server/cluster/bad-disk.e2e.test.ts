@@ -44,7 +44,7 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
       await only.put("k", "a client without another member is still served");
       return leader.log.includes("gave up leadership");
     });
-    assert.match(await get(leader, "/readyz"), /linearizable_read failed: the disk of the (log|store)/);
+    assert.match(await get(leader, "/readyz"), /linearizable_read failed: the (WAL|store's) disk/);
     assert.match(await get(leader, "/metrics"), /^keelson_repairs_total\{kind="leader-disk"\} 1$/m);
     assert.equal(await get(leader, "/livez"), "ok\n");
   });
@@ -68,6 +68,6 @@ describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
       for await (const { events } of watch) if (events.some(({ type }) => type === "delete")) break;
       assert.notEqual((await steady.maintenance.status()).leader, leaderId);
       assert.equal(lock.lost.aborted, false);
-      if (isPooled) assert.match(await get(leader, "/health"), /the disk of the log hangs/);
+      if (isPooled) assert.match(await get(leader, "/health"), /the WAL disk is not responding/);
     });
 });

@@ -147,7 +147,7 @@ describe("automatic member repair", { concurrency: 2 }, () => {
     );
 
     follower.start();
-    await follower.logs(/this member was removed, and --cluster-size other voters answer/);
+    await follower.logs(/this member was removed, and --cluster-size other voters are running/);
     assert.match(await fetchText(follower, "/metrics"), /^keelson_member_waiting\{cause="surplus"\} 1$/m);
     const fourth = await createLike(cluster, follower, "m5");
     fourth.addFlags("--name=m5", "--cluster-size=3");

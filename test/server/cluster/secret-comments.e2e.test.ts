@@ -42,7 +42,7 @@ test("members that share only a comment line as their secret can be upgraded, bu
     await restart(member);
     await member.logs("line 1: a # comment cannot be used to join");
   }
-  assert.doesNotMatch(m1.log + m2.log, /(another|a different) secret|Ansible/);
+  assert.doesNotMatch(m1.log + m2.log, /(another|a different) secret|does not match the secret|Ansible/);
 
   // The joining member runs the old release, which authenticates with the comment.
   newcomer.start();

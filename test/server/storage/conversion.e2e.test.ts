@@ -108,7 +108,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     await restart(member, undefined);
     await write(member, "key");
     const tracer = /^TracerPid:\s+([1-9]\d*)/m.exec(readFileSync(`/proc/${member.pid}/status`, "utf8"))?.[1];
-    await member.logs("the disk of the store hangs").finally(() => process.kill(Number(tracer), "SIGKILL"));
+    await member.logs("the store's disk is not responding").finally(() => process.kill(Number(tracer), "SIGKILL"));
     await member.logs("converted the store");
   });
 

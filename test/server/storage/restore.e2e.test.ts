@@ -41,7 +41,7 @@ test("a restored cluster has the backup's keys and revision, and accepts writes"
   await blank.ready();
   await using forgotten = new Client({ endpoints: [blank.clientUrl] });
   assert.equal((await forgotten.get("key1")).kvs.length, 1, "a member that was not restored is sent the data");
-  assert.doesNotMatch(blank.log, /can be called/, "it keeps its connections meanwhile");
+  assert.doesNotMatch(blank.log, /is a usable peer URL/, "it keeps its connections meanwhile");
   await using client = new Client({ endpoints: cluster.clientUrls });
   assert.equal((await client.cluster.members()).length, 3);
   assert.equal((await client.get("key1")).header.revision, revision);

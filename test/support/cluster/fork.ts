@@ -29,7 +29,7 @@ export async function fork(cluster: Cluster) {
     await cluster.startMembers([a]);
   }
   c.start();
-  await c.logs(/the log has forked/);
+  await c.logs(/the log has (forked|diverged)/);
   return { a, b, c };
 }
 

@@ -60,7 +60,7 @@ test("check exits with 1 on a violation, and prints the offending operation and 
   assert.equal(status, 1);
   assert.match(stdout, /not linearizable: read\(\) -> 2 by 1 \(2 \.\. 3\) cannot be placed/);
   assert.match(stdout, /write\(1\) by 0 \(0 \.\. 1\), then the value is 1/);
-  assert.match(stdout, /it is in lines 3 and 4/);
+  assert.match(stdout, /the operation is in lines 3 and 4/);
 });
 
 test("a history may be gzipped, in PowerShell's UTF-16, or come from standard input", () => {
@@ -83,7 +83,7 @@ test("check reports a missing file as not checked", () => {
 test("check exits with 2 on malformed input, and prints the file, line and reason without a stack trace", () => {
   const { status, stderr } = check([malformed]);
   assert.equal(status, 2);
-  assert.match(stderr, /^keelson: .*malformed\.log:5: process 0 ends read without having begun it\n$/);
+  assert.match(stderr, /^keelson: .*malformed\.log:5: process 0 completes read without invoking it\n$/);
   for (const [name, content, reason] of [
     ["cut.gz", gzipSync(RIGHT).subarray(0, 20), /damaged or truncated gzip/],
     ["bytes.log", Uint8Array.of(0x30, 0xff, 0xfe), /not text in UTF-8/],

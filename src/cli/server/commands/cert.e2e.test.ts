@@ -132,7 +132,7 @@ test("cert revoke adds to the CA's revocation list, and OpenSSL accepts the list
   for (const command of ["renew", "revoke"])
     assert.equal(
       cert(command, "certs/m1.crt").stderr,
-      "keelson: certs/revoked.crl: it is no revocation list, or damaged\n",
+      "keelson: certs/revoked.crl: it is not a valid revocation list\n",
     );
   rmSync(path.join(directory, "certs", "revoked.crl"));
 });
@@ -166,21 +166,21 @@ test("an intermediate CA keeps the chain on renewal, and can revoke a leaf that 
     file("ca.key"),
     issuing.privateKey.export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "x" }),
   );
-  assert.match(cert("client", "bob", "--dir", "issuing").stderr, /the authority's key file is encrypted; decrypt it/);
+  assert.match(cert("client", "bob", "--dir", "issuing").stderr, /the CA's key file is encrypted; decrypt it/);
 });
 
 for (const [words, message] of [
   [
     ["ca"],
-    /^keelson: certs\/ca\.key exists already; to keep the key, renew it with `\S+ cert renew certs\/ca\.crt`; for a new key, .* move both/,
+    /^keelson: certs\/ca\.key already exists; to keep the key, renew it with `\S+ cert renew certs\/ca\.crt`; for a new key, .* move both/,
   ],
-  [["client", "m1"], /^keelson: certs\/m1\.key exists already/],
+  [["client", "m1"], /^keelson: certs\/m1\.key already exists/],
   [["member", "m2", "--host", "0.0.0.0"], /0\.0\.0\.0 is a wildcard address/],
   [["member", "m2", "--host", "a b"], /Allowed: host names, IP addresses or URLs/],
   [["client", "x".repeat(65)], /has 65 characters; allowed: 1 to 64/],
   [["show", "certs/m1.key"], /^keelson: certs\/m1\.key: it has no certificate in PEM format/],
-  [["revoke", "certs/ca.crt"], /^keelson: certs\/revoked\.crl: an authority can't revoke itself/],
-  [["revoke", "certs/m1.crt", "--dir", "documented"], /^keelson: certs\/m1\.crt: another authority signed it/],
+  [["revoke", "certs/ca.crt"], /^keelson: certs\/revoked\.crl: a CA can't revoke itself/],
+  [["revoke", "certs/m1.crt", "--dir", "documented"], /^keelson: certs\/m1\.crt: it was signed by a different CA/],
   [["revoke", "--serial", "alice"], /Allowed: hexadecimal numbers, separated by commas/],
   [["renew", "certs/m9.crt"], /^keelson: certs\/m9\.crt: no such file/],
 ] as const) {

@@ -27,7 +27,7 @@ const ONCE_OR_TWICE = { from: 1, to: 2 };
  * Errors that show that a lease has expired in the cluster. The client's own estimate may be early, because clocks
  * jump.
  */
-const ENDED_BY_CLUSTER = /lease not found|lease ended while waiting|key was deleted/;
+const ENDED_BY_CLUSTER = /lease not found|key was deleted/;
 const DRAWN_TTL_SECONDS_MIN = 2;
 
 export const DRAWN_TTL_SECONDS_MAX = 3;

@@ -122,7 +122,7 @@ test("keelson replay reports a malformed file in one line and exits with status 
   const wrong: readonly (readonly [string, RegExp])[] = [
     ["{", /is not JSON/],
     ['{"format":"keelson-scenario","version":2,"seed":"1","expect":"passes"}', /version: must be 1/],
-    [scenarioText('{"type":"crash","at":5,"node":"n9","downMs":1}'), /decisions\[0\]: there is no n9/],
+    [scenarioText('{"type":"crash","at":5,"node":"n9","downMs":1}'), /decisions\[0\]: unknown name n9/],
     [scenarioText('{"type":"crush"}'), /decisions\[0\]\.type: must have a known type/],
     [scenarioText("", '{"raft":{"heartbeatTicks":9}}'), /settings\.raft: heartbeatTicks is 9/],
   ];
