@@ -1,7 +1,7 @@
 // The register histories of the checker's benchmark: linearizable ones, and copies with a wrong read.
 import { Prng } from "../src/base/index.ts";
 import type { CasRegisterInput, CasRegisterOutput, Operation } from "../src/lab/checker/index.ts";
-import { generateHistory, type Workload } from "./true-histories.ts";
+import { generateHistory, type Workload } from "./linearizable-histories.ts";
 
 /** An operation on a register. */
 export type RegisterOperation = Operation<CasRegisterInput, CasRegisterOutput>;

@@ -13,7 +13,7 @@ import { packageVersion } from "../src/cli/package.ts";
 import type { SystemName } from "../src/lab/simulator/index.ts";
 import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { hasScenarios } from "../src/lab/systems/index.ts";
-import type { ShrinkNews, ShrinkTask } from "../test/lab/simulator/replay/shrink-worker.ts";
+import type { ShrinkWorkerResult, ShrinkTask } from "../test/lab/simulator/replay/shrink-worker.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
 import type { PlantedBug } from "../test/mutations/planted-bug.ts";
@@ -95,7 +95,7 @@ async function measure(bug: ShrinkableBug): Promise<Row> {
   return best ?? { bug: bug.name, problem: `not found with ${seeds.length} seeds` };
 }
 
-function resultRow({ name }: PlantedBug, seed: string, shrunk: NonNullable<ShrinkNews["shrunk"]>): Row {
+function resultRow({ name }: PlantedBug, seed: string, shrunk: NonNullable<ShrinkWorkerResult["shrunk"]>): Row {
   const { scenario, violation, recorded, replays, cpuMs, complete } = shrunk;
   return {
     bug: name,
@@ -110,7 +110,7 @@ function resultRow({ name }: PlantedBug, seed: string, shrunk: NonNullable<Shrin
   };
 }
 
-function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNullable<ShrinkNews["shrunk"]>): void {
+function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNullable<ShrinkWorkerResult["shrunk"]>): void {
   mkdirSync(directory, { recursive: true });
   const remarks = [
     `This scenario violated "${violation.rule}" with an injected bug: ${bug.does}.`,
@@ -121,7 +121,7 @@ function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNu
 }
 
 /** A run that hangs is abandoned, and its worker is terminated. */
-function inWorker(workerData: ShrinkTask): Promise<ShrinkNews> {
+function inWorker(workerData: ShrinkTask): Promise<ShrinkWorkerResult> {
   const worker = new Worker(new URL("../test/lab/simulator/replay/shrink-worker.ts", import.meta.url), { workerData });
   return new Promise((resolve, reject) => {
     const deadline = setTimeout(() => end(() => reject(new Error("timed out"))), workerData.limitMs * 20);
@@ -130,7 +130,7 @@ function inWorker(workerData: ShrinkTask): Promise<ShrinkNews> {
       void worker.terminate();
       settle();
     };
-    worker.on("message", (news: ShrinkNews) => end(() => resolve(news)));
+    worker.on("message", (news: ShrinkWorkerResult) => end(() => resolve(news)));
     worker.on("error", (error) => end(() => reject(error)));
   });
 }

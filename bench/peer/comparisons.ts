@@ -12,12 +12,12 @@ import { Floor } from "./floor.ts";
 import { measureIdle, measureLoad } from "./load-row.ts";
 import { fillKeys, LOOP_ROWS, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
-import { measureFailover } from "./outage-row.ts";
+import { measureFailover } from "./failover-row.ts";
 import type { Figure } from "./report.ts";
 import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
 import { measureCommand, measureStart } from "./start-rows.ts";
 import type { Measured } from "./throughput.ts";
-import { applicationRows } from "./use-rows.ts";
+import { applicationRows } from "./application-rows.ts";
 import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
 
 const WARM_UP_SECONDS_MAX = 2;

@@ -1,6 +1,6 @@
 // The server process of a member: its configuration, listeners, data files and backups. Start reading at
 // member-server.ts.
-export { ETCD_VERSION, reserveBcrypt } from "../db/api/index.ts";
+export { ETCD_VERSION, preloadBcrypt } from "../db/api/index.ts";
 export { readBackupKeys } from "./backup/backup-keys.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";

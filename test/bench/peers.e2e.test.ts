@@ -9,7 +9,7 @@ import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
-import { applicationRows } from "../../bench/peer/use-rows.ts";
+import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 

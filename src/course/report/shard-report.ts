@@ -11,7 +11,7 @@ import {
   ReportError,
   type ReportFile,
   readReportFile,
-  requireAlike,
+  requireSameOrigin,
   requireEveryShard,
   requireResumable,
   type Shard,
@@ -118,7 +118,7 @@ export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly R
     runs.addReport({ file, report });
     return { file, ...originOf(shard), shard, results: runs.results, runs: report.runs.length, runsDue: runs.size };
   });
-  requireAlike(shards);
+  requireSameOrigin(shards);
   requireEveryShard(shards);
   return shards.toSorted((one, other) => one.shard.index - other.shard.index).flatMap(({ results }) => results);
 }

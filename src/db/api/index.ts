@@ -5,7 +5,7 @@
 // (services/) then reads the store or submits a command, through the Member interface.
 export { type AccessEvent, routeEvent } from "./access/access-log.ts";
 export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts";
-export { reserveBcrypt } from "./access/bcrypt-threads.ts";
+export { preloadBcrypt } from "./access/bcrypt-threads.ts";
 export { JWT_ALGORITHMS, type JwtOptions, jwtKeys, tryJwtKeys } from "./access/jwt.ts";
 export { TokenExpiry } from "./access/token-expiry.ts";
 export { ApiServer, type ApiServerOptions } from "./api-server.ts";

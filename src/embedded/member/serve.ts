@@ -7,7 +7,7 @@ import {
   DataLossError,
   dataLayout,
   loadConfig,
-  reserveBcrypt,
+  preloadBcrypt,
   restoreSnapshot,
   runServer,
   type ServerConfig,
@@ -40,7 +40,7 @@ interface Parts extends Host {
 
 /** Runs the member until its owner stops it or disconnects, and resolves with the exit status for the process. */
 export async function serve(launch: Launch, host: Host): Promise<number> {
-  reserveBcrypt(); // loads the library now, because a deployment may delete this package while the member runs
+  preloadBcrypt(); // loads the library now, because a deployment may delete this package while the member runs
   try {
     const { config: loaded, warnings } = loadConfig([...launch.flags, `--data-dir=${realpathSync(launch.dir)}`], {});
     const config = embeddedConfig(loaded, launch, host.sockets);

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../base/index.ts";
-import { addTime, type Histogram, timeAtShare } from "./histogram.ts";
+import { addTime, type Histogram, quantileOfHistogram } from "./histogram.ts";
 
-test("an empty histogram has no quantiles", () => assert.equal(timeAtShare({}, 0.5), undefined));
+test("an empty histogram has no quantiles", () => assert.equal(quantileOfHistogram({}, 0.5), undefined));
 
 test("a histogram quantile is the exact quantile rounded up to a bucket boundary", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -14,7 +14,7 @@ test("a histogram quantile is the exact quantile rounded up to a bucket boundary
   const sorted = times.toSorted((one, other) => one - other);
   for (const share of [0.001, 0.5, 0.9, 0.99, 1]) {
     const exact = sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
-    const found = timeAtShare(histogram, share) ?? Number.NaN;
+    const found = quantileOfHistogram(histogram, share) ?? Number.NaN;
     assert.ok(found >= exact && found < exact + 50, `KEELSON_SEED=${seed}: ${share} is ${exact}, found ${found}`);
   }
 });

@@ -22,7 +22,7 @@ export function addHistograms(one: Histogram, other: Histogram): Histogram {
 }
 
 /** The quantile `share` (0 to 1) in ms; undefined for an empty histogram. */
-export function timeAtShare(histogram: Histogram, share: number): number | undefined {
+export function quantileOfHistogram(histogram: Histogram, share: number): number | undefined {
   const buckets = Object.entries(histogram).map(([bound, count]) => [Number(bound), count] as const);
   buckets.sort(([one], [other]) => one - other);
   return histogramQuantile(buckets, share);

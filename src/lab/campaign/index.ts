@@ -2,7 +2,7 @@
 // processes run the seeds, and their results are combined into one report. Start reading at campaign.ts.
 export { Campaign, type CampaignProgress, type CampaignState } from "./campaign.ts";
 export { type ConfigDistribution, distributionsOf, type MeasureDistribution } from "./distribution.ts";
-export { type Histogram, timeAtShare } from "./histogram.ts";
+export { type Histogram, quantileOfHistogram } from "./histogram.ts";
 export {
   type ClusterJob,
   type CourseJob,

@@ -1,6 +1,6 @@
 // Merges the reports of shards, or of campaigns over adjacent seed ranges, into one report.
 import { assert } from "../../base/index.ts";
-import { type Provenance, type ReportFile, requireAlike, requireEveryShard, unmergeable } from "../shards/index.ts";
+import { type Provenance, type ReportFile, requireSameOrigin, requireEveryShard, unmergeable } from "../shards/index.ts";
 import { type CampaignReport, originOf, reportOf } from "./report.ts";
 import { formatSeedRange, SeedSet, seedsOfShard } from "./seed-ranges.ts";
 import { addTotals } from "./tally.ts";
@@ -12,7 +12,7 @@ type Reports = readonly ReportFile<CampaignReport>[];
  * finished, and contain every seed exactly once.
  */
 export function mergeReports(parts: Reports): CampaignReport {
-  requireAlike(parts.map(({ file, report }) => ({ file, ...originOf(report) })));
+  requireSameOrigin(parts.map(({ file, report }) => ({ file, ...originOf(report) })));
   requireEveryShard(parts.flatMap(progressOfShard));
   const cut = parts.find(({ report }) => report.interrupted);
   if (cut !== undefined) throw unmergeable(`unfinished: ${cut.file} was interrupted; run it again with --resume`);

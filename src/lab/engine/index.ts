@@ -28,7 +28,7 @@ export { aliasUrls, PeerNetwork, peerUrlOf, runtimeOn } from "./peers/peer-netwo
 export { TransportJudge } from "./peers/transport-judge.ts";
 export { VirtualProcess } from "./process.ts";
 export { ConnectionError, RemoteCalls, type Wire } from "./remote-calls.ts";
-export { drive, inTurn, runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
+export { drive, runExclusively, runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
 export type { SeedRun } from "./seed-run.ts";
 export { errorText, isSameFailure, shrinkFaults } from "./shrink.ts";
 export { VirtualSocket } from "./socket.ts";

@@ -64,11 +64,11 @@ let lastRun: Promise<unknown> = Promise.resolve();
  * Runs `body` with one seed, after any earlier runs. A failing seed does not reject, but sets the result's `failure`.
  */
 export function runSeed(options: SeedOptions, body: Body): Promise<SeedResult> {
-  return inTurn(() => runAlone(options, body));
+  return runExclusively(() => runAlone(options, body));
 }
 
 /** Calls `run` when all earlier runs have ended. */
-export function inTurn<Result>(run: () => Promise<Result>): Promise<Result> {
+export function runExclusively<Result>(run: () => Promise<Result>): Promise<Result> {
   if (currentIncarnation()?.isDead === false)
     return Promise.reject(new Error("a simulation can't run inside another one"));
   const result = lastRun.then(run);

@@ -2,7 +2,7 @@
 // another process resolved a promise that the app was awaiting.
 import { type Client, type RpcCode, RpcError } from "../../client/index.ts";
 import { CONNECTION_FAULTS, type SeedRun } from "../engine/index.ts";
-import { CALL_ERROR_NAMES, type CallErrorName, findCallError } from "./endings.ts";
+import { CALL_ERROR_NAMES, type CallErrorName, findCallError } from "./call-errors.ts";
 import { type FailedCall, RunEvidence } from "./evidence.ts";
 import type { RunPlan, Shortage } from "./plan.ts";
 import { ClientTraffic, type TrafficOptions } from "./traffic.ts";

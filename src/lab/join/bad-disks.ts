@@ -6,7 +6,7 @@ import type { ReplicatedMember } from "../../db/member/index.ts";
 import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
-import { recovery } from "./ending.ts";
+import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 import { type Waiting, wait } from "./waiting.ts";

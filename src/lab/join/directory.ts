@@ -2,7 +2,7 @@
 // faults that corrupt or delete these files.
 import path from "node:path";
 import type { MemberId } from "../../base/index.ts";
-import { type MemberIdentity, readDrawnId, readIdentity } from "../../server/start/index.ts";
+import { type MemberIdentity, readProvisionalId, readIdentity } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
 import type { Step } from "./situations.ts";
 import type { WatchedDisk } from "./watched-disk.ts";
@@ -69,7 +69,7 @@ export class WatchedDirectory {
     const { files } = this;
     this.isUnreadable = files.exists(DATA_LAYOUT.identity) && files.read(DATA_LAYOUT.identity) === UNREADABLE;
     if (this.lacksIdentity || this.isUnreadable) return undefined;
-    this.drawnId = readDrawnId(DATA_LAYOUT, this.files);
+    this.drawnId = readProvisionalId(DATA_LAYOUT, this.files);
     this.identity = undefined;
     const found = readIdentity(DATA_LAYOUT.identity, this.files);
     this.isForeign = found !== undefined && isForeign(found);

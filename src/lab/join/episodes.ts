@@ -8,7 +8,7 @@ import { members } from "../../raft/index.ts";
 import { aliasUrls, PEER_SECRET } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
-import { recovery } from "./ending.ts";
+import { recovery } from "./recovery.ts";
 import { drawId } from "./faults.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";

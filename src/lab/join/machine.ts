@@ -66,7 +66,7 @@ export class JoinMachine implements Peer {
   directory = new WatchedDirectory();
   /** The injected disk latency, which persists across crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
-  /** Additional server settings. See scarce-space.ts. */
+  /** Additional server settings. See space-faults.ts. */
   settings: Partial<VirtualConfig> = {};
   /** If true, the next process runs a buggy release that cannot open a store. */
   isFaultyRelease = false;

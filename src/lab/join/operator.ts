@@ -4,7 +4,7 @@ import { type Peer, sharesUrl } from "../../db/join/index.ts";
 import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
-import { recovery } from "./ending.ts";
+import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 

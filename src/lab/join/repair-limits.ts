@@ -4,7 +4,7 @@ import { nodeIdOf } from "../../db/replica/index.ts";
 import { members } from "../../raft/index.ts";
 import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
-import { recovery } from "./ending.ts";
+import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
 import { broken, drawVictims, idOn, noteVictims, type Scene } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";

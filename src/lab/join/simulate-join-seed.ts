@@ -7,7 +7,7 @@
 //               directory.ts          probe.ts ──> watched-disk.ts ──> cluster-history.ts: Raft's invariants
 //                     └──> judge.ts <────┘
 
-import { catchUncaught, drive, inTurn, Patches, RunTimeline, withoutStacks } from "../engine/index.ts";
+import { catchUncaught, drive, runExclusively, Patches, RunTimeline, withoutStacks } from "../engine/index.ts";
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";
@@ -16,7 +16,7 @@ import { JoinFaults } from "./faults.ts";
 import { playLastEpisode } from "./last-episode.ts";
 import { recoveryWithOperator } from "./operator.ts";
 import { drawJoinPlan, type JoinPlan } from "./plan.ts";
-import { scheduleScarceSpace } from "./scarce-space.ts";
+import { scheduleScarceSpace } from "./space-faults.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
 
@@ -35,10 +35,10 @@ export interface JoinOptions extends SystemOptions {
 /** Runs one seed. A violation is returned in the report, not thrown. */
 export async function simulateJoinSeed(seed: string, options: JoinOptions = {}): Promise<SystemReport> {
   const withStacks = () => runAndJudge(seed, options);
-  if (options.trace !== undefined) return inTurn(withStacks);
+  if (options.trace !== undefined) return runExclusively(withStacks);
   // Stack traces are costly, so run without them, and repeat the run only if an exception must be reported.
-  const report = await inTurn(() => runAndJudge(seed, options, withoutStacks));
-  return report.violation?.oracle === "assertion" ? inTurn(withStacks) : report;
+  const report = await runExclusively(() => runAndJudge(seed, options, withoutStacks));
+  return report.violation?.oracle === "assertion" ? runExclusively(withStacks) : report;
 }
 
 async function runAndJudge(

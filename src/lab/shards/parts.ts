@@ -42,7 +42,7 @@ export function requireResumable(earlier: ReportOrigin, wanted: Origin): void {
 }
 
 /** Requires the same code, settings and number of shards in all parts. */
-export function requireAlike([first, ...others]: readonly ReportOrigin[]): void {
+export function requireSameOrigin([first, ...others]: readonly ReportOrigin[]): void {
   if (first === undefined) return;
   const settingsOf = ({ shard, settings }: Origin) => ({
     ...(shard && { "the number of shards": String(shard.count) }),
@@ -62,7 +62,7 @@ export function requireAlike([first, ...others]: readonly ReportOrigin[]): void 
   }
 }
 
-/** Checks that every shard is present exactly once, and finished. The parts must have passed `requireAlike`. */
+/** Checks that every shard is present exactly once, and finished. The parts must have passed `requireSameOrigin`. */
 export function requireEveryShard(
   parts: readonly { readonly file: string; readonly shard: Shard; readonly runs: number; readonly runsDue: number }[],
 ): void {

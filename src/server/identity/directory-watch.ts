@@ -8,7 +8,7 @@
 // the startup sequence, which also locks the new volume.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { readDrawnId } from "./provisional-id.ts";
+import { readProvisionalId } from "./provisional-id.ts";
 import { readIdentity } from "./identity-file.ts";
 import { type DataLayout, isData } from "./layout.ts";
 
@@ -35,7 +35,7 @@ function memberSummary(layout: DataLayout, files: Files): string {
   if (!files.exists(layout.member)) return "";
   const inode = files.inodeOf(layout.member);
   try {
-    const id = readIdentity(layout.identity, files)?.memberId ?? readDrawnId(layout, files);
+    const id = readIdentity(layout.identity, files)?.memberId ?? readProvisionalId(layout, files);
     return `${inode} ${files.exists(layout.identity)} ${id}`;
   } catch (error) {
     if (error instanceof ServerConfigError) return `${inode} ${error.message}`;

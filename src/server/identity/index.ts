@@ -2,7 +2,7 @@
 // reading at member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
-export { randomId64, ensureProvisionalId, forgetDrawnId, readDrawnId } from "./provisional-id.ts";
+export { randomId64, ensureProvisionalId, deleteProvisionalId, readProvisionalId } from "./provisional-id.ts";
 export {
   backupHash,
   type ClusterOrigin,

@@ -11,7 +11,7 @@ type Directory = Pick<DataLayout, "member">;
 
 /** Returns the provisional ID, generating and storing it if needed. Throws ServerConfigError if its file is corrupt. */
 export function ensureProvisionalId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
-  const present = readDrawnId(layout, files);
+  const present = readProvisionalId(layout, files);
   if (present !== undefined) return present;
   const id = randomId64(runtime);
   writeDurably(fileIn(layout), `${id.toString(16).padStart(16, "0")}\n`, files);
@@ -24,7 +24,7 @@ export function randomId64({ randomBytes }: Runtime): bigint {
 }
 
 /** Returns the provisional ID, or undefined if there is none. Throws ServerConfigError if its file is corrupt. */
-export function readDrawnId(layout: Directory, files: Pick<FileSystem, "exists" | "read">): bigint | undefined {
+export function readProvisionalId(layout: Directory, files: Pick<FileSystem, "exists" | "read">): bigint | undefined {
   const file = fileIn(layout);
   if (!files.exists(file)) return undefined;
   const text = files.read(file);
@@ -36,7 +36,7 @@ export function readDrawnId(layout: Directory, files: Pick<FileSystem, "exists" 
  * Deletes the provisional ID. Call this once the identity file is durable, so that the member cannot reuse the ID if
  * that file is lost later.
  */
-export function forgetDrawnId(layout: Directory, files: FileSystem): void {
+export function deleteProvisionalId(layout: Directory, files: FileSystem): void {
   const file = fileIn(layout);
   if (!files.exists(file)) return;
   files.remove(file);

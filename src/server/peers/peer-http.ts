@@ -4,7 +4,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Timer } from "../../base/index.ts";
-import { freshBytes, NODE_RUNTIME, type Runtime } from "../../db/adapters/peers/index.ts";
+import { randomNonce, NODE_RUNTIME, type Runtime } from "../../db/adapters/peers/index.ts";
 import { CLUSTER_VERSION, createHttpServer, ETCD_VERSION } from "../../db/api/index.ts";
 import type { Announcement, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import {
@@ -154,7 +154,7 @@ class Guard {
     if (!secret.isRequired && !wantsToProve) return withoutSecret;
     if (!wantsToProve)
       this.#options.refused(socket.remoteAddress ?? "", theirs === undefined ? NO_SECRET : OTHER_SECRET);
-    const random = freshBytes(this.#options.runtime ?? NODE_RUNTIME);
+    const random = randomNonce(this.#options.runtime ?? NODE_RUNTIME);
     this.#random.set(socket, random);
     return { challenge: { "www-authenticate": credentials(random) } };
   }

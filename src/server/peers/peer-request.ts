@@ -14,7 +14,7 @@ import { printable } from "../../base/index.ts";
 import {
   type Address,
   type ClusterSecret,
-  freshBytes,
+  randomNonce,
   NODE_RUNTIME,
   type PeerSockets,
   type Runtime,
@@ -92,7 +92,7 @@ async function exchange(
     return undefined;
   };
   if (known === undefined) return textOf(await get());
-  const random = freshBytes(runtime);
+  const random = randomNonce(runtime);
   const first = await get(credentials(random));
   const [theirs] = credentialsIn(first.headers.get("www-authenticate"));
   if (first.status !== 401 || theirs === undefined) return known.isRequired ? undefined : textOf(first);

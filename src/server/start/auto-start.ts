@@ -22,7 +22,7 @@ import {
   type ClusterOrigin,
   dataLayout,
   ensureProvisionalId,
-  forgetDrawnId,
+  deleteProvisionalId,
   type MemberIdentity,
   MemberRecord,
   originOf,
@@ -219,7 +219,7 @@ export class AutoStart {
     await replacement?.clearDirectory();
     if (problem !== undefined) options.repaired?.("member-replaced");
     const record = MemberRecord.create(layout.identity, identity, files);
-    forgetDrawnId(layout, files);
+    deleteProvisionalId(layout, files);
     if (replacement !== undefined) await deleteOldCopies(this.#config, ports);
     return { record, start: firstMembers.length > 0 ? "first" : "join" };
   }

@@ -7,7 +7,7 @@ export {
   DirectoryChangedError,
   dataLayout,
   type MemberIdentity,
-  readDrawnId,
+  readProvisionalId,
   readIdentity,
 } from "../identity/index.ts";
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";

@@ -12,7 +12,7 @@ import type { StartConfig } from "../config/start-config.ts";
 import {
   DamagedIdentityError,
   dataLayout,
-  forgetDrawnId,
+  deleteProvisionalId,
   type MemberIdentity,
   MemberRecord,
   requireUnused,
@@ -83,7 +83,7 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
     return await createIdentityFromFlags(config, withWaits(config, host));
   }
   // A crash may have left behind the provisional id from before the identity was written.
-  if (isAuto) forgetDrawnId(dataLayout(config), host.files);
+  if (isAuto) deleteProvisionalId(dataLayout(config), host.files);
   const { record } = stored;
   const isIdentityCorrupt = record === undefined;
   if (isIdentityCorrupt) return await discoverIdentity(config, stored, host);

@@ -94,7 +94,7 @@ class UserRun {
     const early = changesUsers || operation.rpc === "Compact" ? await this.#compareWatchers(at) : undefined;
     if (early !== undefined) return early;
     const difference = await this.#call(operation, at);
-    return difference ?? (changesUsers ? this.#endForbidden(at) : undefined);
+    return difference ?? (changesUsers ? this.#cancelUnauthorizedWatchers(at) : undefined);
   }
 
   async finish(at: number): Promise<Difference | undefined> {
@@ -220,7 +220,7 @@ class UserRun {
   }
 
   /** Checks that Keelson has cancelled the watchers whose users lost read access. etcd does not cancel them. */
-  async #endForbidden(at: number): Promise<Difference | undefined> {
+  async #cancelUnauthorizedWatchers(at: number): Promise<Difference | undefined> {
     for (const watcher of this.#isEnabled ? this.#watchers : []) {
       const refusal = await this.#oracle.refusalOfWatch(watcher.request, watcher.token);
       if (refusal === undefined) continue;

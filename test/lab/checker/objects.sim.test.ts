@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { counterHistory, queueHistory, setHistory } from "../../../bench/true-histories.ts";
+import { counterHistory, queueHistory, setHistory } from "../../../bench/linearizable-histories.ts";
 import {
   type CellValue,
   type CounterInput,

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { transactionHistory } from "../../../bench/true-histories.ts";
+import { transactionHistory } from "../../../bench/linearizable-histories.ts";
 import {
   type CellValue,
   checkHistory,

@@ -1,8 +1,8 @@
 // Scripted tests on the hosts of the system `join`, in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { drive, inTurn, RunTimeline } from "../../../src/lab/engine/index.ts";
-import { recovery } from "../../../src/lab/join/ending.ts";
+import { drive, runExclusively, RunTimeline } from "../../../src/lab/engine/index.ts";
+import { recovery } from "../../../src/lab/join/recovery.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
 import { JoinStage } from "../../../src/lab/join/stage.ts";
 import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
@@ -16,7 +16,7 @@ const SETTLING_MS = 2000;
 /** Declares a test whose script begins when three hosts have formed a cluster. A writer runs concurrently. */
 export function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
   test(name, () =>
-    inTurn(async () => {
+    runExclusively(async () => {
       const timeline = new RunTimeline("1", undefined);
       const stage = new JoinStage(timeline, { ...THREE_CALM_HOSTS, ...plan });
       const steps = (function* (): Waiting {

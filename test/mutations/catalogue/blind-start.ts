@@ -107,9 +107,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/start/auto-start.ts",
-        find: "const record = MemberRecord.create(layout.identity, identity, files);\n    forgetDrawnId(layout, files);",
+        find: "const record = MemberRecord.create(layout.identity, identity, files);\n    deleteProvisionalId(layout, files);",
         replace:
-          "forgetDrawnId(layout, files);\n    const record = MemberRecord.create(layout.identity, identity, files);",
+          "deleteProvisionalId(layout, files);\n    const record = MemberRecord.create(layout.identity, identity, files);",
       },
     ],
   },

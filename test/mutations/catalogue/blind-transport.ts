@@ -83,7 +83,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/adapters/peers/proofs.ts",
-        find: "const random = freshBytes(runtime);",
+        find: "const random = randomNonce(runtime);",
         replace: "const random = opening.random;",
       },
     ],

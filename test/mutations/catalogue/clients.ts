@@ -154,7 +154,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
     },
     {
       file: "src/db/api/services/watch/watch-session.ts",
-      find: "member.onUsersChange(() => this.endForbidden())",
+      find: "member.onUsersChange(() => this.cancelUnauthorizedWatchers())",
       replace: "() => {}",
     },
   ),

@@ -8,7 +8,7 @@ import {
   formatSeedRange,
   type Histogram,
   type ReportedJob,
-  timeAtShare,
+  quantileOfHistogram,
 } from "../../../lab/campaign/index.ts";
 import { formatShard } from "../../../lab/shards/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
@@ -135,10 +135,10 @@ function minimumLines({ leastSafetyMs, leastOperations, leastAnswered }: Campaig
 
 function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): readonly string[] {
   const times = (of: Histogram) => {
-    const [median, p99, max] = [0.5, 0.99, 1].map((share) => count(timeAtShare(of, share) ?? 0));
+    const [median, p99, max] = [0.5, 0.99, 1].map((share) => count(quantileOfHistogram(of, share) ?? 0));
     return `median ${median}, p99 ${p99}, longest ${max} ms`;
   };
-  if (timeAtShare(converged, 1) === undefined) return [];
+  if (quantileOfHistogram(converged, 1) === undefined) return [];
   return [`  after healing first write: ${times(firstWrite)}`, `                all agree:   ${times(converged)}`];
 }
 

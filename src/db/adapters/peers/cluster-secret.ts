@@ -80,7 +80,7 @@ export class ClusterSecret {
 }
 
 /** A new random nonce. */
-export function freshBytes({ randomBytes }: Runtime): Buffer {
+export function randomNonce({ randomBytes }: Runtime): Buffer {
   return randomBytes(RANDOM_BYTES);
 }
 

@@ -1,5 +1,5 @@
 // The peer transport. It has its own index so that a simulation can load it without the storage engine.
-export { ClusterSecret, freshBytes } from "./cluster-secret.ts";
+export { ClusterSecret, randomNonce } from "./cluster-secret.ts";
 export { bodyOf, PeerFrameReader } from "./frames.ts";
 export { type LaneName, PING, PONG, PREAMBLE, readHello } from "./hello.ts";
 export { KnownMembers, locatedMembers } from "./known-members.ts";

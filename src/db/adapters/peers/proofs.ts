@@ -2,7 +2,7 @@
 
 import type net from "node:net";
 import { TLSSocket } from "node:tls";
-import { type ClusterSecret, freshBytes, type Proofs } from "./cluster-secret.ts";
+import { type ClusterSecret, randomNonce, type Proofs } from "./cluster-secret.ts";
 import type { Challenge, Opening } from "./hello.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -23,7 +23,7 @@ export class InitiatorProof {
   constructor(secret: ClusterSecret, socket: net.Socket, runtime: Runtime) {
     this.#secret = secret;
     this.#socket = socket;
-    this.opening = { random: freshBytes(runtime), isBound: socket instanceof TLSSocket && !socket.authorized };
+    this.opening = { random: randomNonce(runtime), isBound: socket instanceof TLSSocket && !socket.authorized };
   }
 
   /** Whether the responder has proved that it knows the secret. */
@@ -59,7 +59,7 @@ export class ResponderProof {
     socket: net.Socket,
     { opening, hello, runtime }: { opening: Opening; hello: Uint8Array; runtime: Runtime },
   ) {
-    const random = freshBytes(runtime);
+    const random = randomNonce(runtime);
     this.#secret = secret;
     this.#parts = [hello, random, channelOf(socket, opening)];
     this.challenge = { random, proofs: secret.proveAsMember({ role: "called", parts: this.#parts }) };

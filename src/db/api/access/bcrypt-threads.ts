@@ -44,7 +44,7 @@ let reserve: { readonly library: typeof bcrypt; readonly pool: Semaphore } | und
  * deletes old releases, and a new worker can then no longer load the library. Never throws, because a member without
  * users does not need bcrypt.
  */
-export function reserveBcrypt(): void {
+export function preloadBcrypt(): void {
   try {
     reserve ??= { library: createRequire(import.meta.url)("@node-rs/bcrypt"), pool: new Semaphore({ permits: 1 }) };
   } catch {

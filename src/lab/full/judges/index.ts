@@ -12,7 +12,7 @@ import {
   notLinearizable,
   wrongPredictions,
 } from "./calls.ts";
-import { lateFailures, misreportedFailures } from "./endings.ts";
+import { lateFailures, misreportedFailures } from "./failed-calls.ts";
 import { earlyExpiries, lateExpiries, wrongExpiringWrites } from "./expiry.ts";
 import { fencesOutOfOrder } from "./fences.ts";
 import { earlyDeletions, isQueued, writesWithoutLock } from "./leases.ts";

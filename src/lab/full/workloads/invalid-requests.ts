@@ -1,7 +1,7 @@
 // Requests that every member must reject. Most include a put of a unique value (`mark`), so the history reveals a
 // partially applied request.
 import { type Client, type Operation, op } from "../../../client/index.ts";
-import type { CallErrorName } from "../endings.ts";
+import type { CallErrorName } from "../call-errors.ts";
 
 interface Arguments {
   readonly client: Client;

@@ -11,7 +11,7 @@ import {
   Lock,
   Maintenance,
 } from "../../../protocol/etcd/proto/index.ts";
-import type { CallErrorName } from "../endings.ts";
+import type { CallErrorName } from "../call-errors.ts";
 import type { RegisterName } from "../plan.ts";
 import { type ExpectedError, LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { PRIVATE_PREFIX } from "../users.ts";

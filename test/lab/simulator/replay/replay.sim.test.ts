@@ -22,7 +22,7 @@ import type { Patch } from "../../../mutations/planted-bug.ts";
 import { searchSeeds } from "../../../support/seed-range.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import type { ScenarioResult, ScenarioTask } from "./scenario-worker.ts";
-import type { ShrinkNews, ShrinkTask } from "./shrink-worker.ts";
+import type { ShrinkWorkerResult, ShrinkTask } from "./shrink-worker.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
 const firstSeed = Number(process.env["KEELSON_SEED"] ?? 1);
@@ -69,7 +69,7 @@ test("the failure of an injected bug shrinks to a few decisions, and the saved s
   let failures = 0;
   await searchSeeds("a failure that is shrunk to at most 10 decisions", 40, async (seed) => {
     const task: ShrinkTask = { patches, seeds: [`${seed}`], limitMs: 60_000 };
-    const { shrunk } = await inWorker<ShrinkNews>("shrink-worker.ts", task);
+    const { shrunk } = await inWorker<ShrinkWorkerResult>("shrink-worker.ts", task);
     if (shrunk === undefined) return false;
     const { scenario } = parseScenarioFile(fileOf(shrunk.scenario), "shrunk.scenario");
     assert.deepEqual(await withPatches(patches, scenario), shrunk.violation, `seed ${seed}`);

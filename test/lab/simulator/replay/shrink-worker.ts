@@ -14,7 +14,7 @@ export interface ShrinkTask {
 }
 
 /** The worker's result. `shrunk` is absent if no seed failed. */
-export interface ShrinkNews {
+export interface ShrinkWorkerResult {
   readonly seeds: number;
   readonly shrunk?: {
     readonly scenario: Scenario;
@@ -33,7 +33,7 @@ patchModules(patches);
 const { scenarioOf, shrinking, simulateSeed } = await import("../../../../src/lab/simulator/index.ts");
 parentPort?.postMessage(hunt());
 
-function hunt(): ShrinkNews {
+function hunt(): ShrinkWorkerResult {
   for (const [at, seed] of seeds.entries()) {
     const report = simulateSeed(seed, { system, record: true });
     if (report.violation === undefined) continue;

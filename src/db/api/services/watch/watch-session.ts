@@ -80,7 +80,7 @@ export class WatchSession {
       onResponses: () => void this.flush(),
       encode: (events) => options.encoder.encodeChunks(events),
     });
-    this.stopListening = member.onUsersChange(() => this.endForbidden());
+    this.stopListening = member.onUsersChange(() => this.cancelUnauthorizedWatchers());
   }
 
   /** Ends the session when the call is cancelled, and then resolves. */
@@ -98,7 +98,7 @@ export class WatchSession {
 
   create(request: WatchCreateRequest): void {
     if (this.closed) return;
-    const refusal = this.refusalOf(request); // later permission changes are handled by endForbidden
+    const refusal = this.refusalOf(request); // later permission changes are handled by cancelUnauthorizedWatchers
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
     const watcher = this.stream.watch({
@@ -148,7 +148,7 @@ export class WatchSession {
   }
 
   /** Cancels the watchers whose keys the client may no longer read. */
-  private endForbidden(): void {
+  private cancelUnauthorizedWatchers(): void {
     const { responses } = this.options;
     for (const [storeId, { id, watches }] of this.byStoreId) {
       const refusal = this.refusalOf(watches);

@@ -1,5 +1,5 @@
 // Checks the status code, error class and duration of failed calls.
-import { CALL_ERRORS, findCallError } from "../endings.ts";
+import { CALL_ERRORS, findCallError } from "../call-errors.ts";
 import type { FailedCall, RunEvidence } from "../evidence.ts";
 import { secondsText } from "./calls.ts";
 
