@@ -65,7 +65,9 @@ for (const [name, operation] of Object.entries(OPERATIONS)) {
   );
 }
 
-async function startWithUnrelatedState(factor: number): Promise<{ readonly cluster: Cluster; readonly client: Client }> {
+async function startWithUnrelatedState(
+  factor: number,
+): Promise<{ readonly cluster: Cluster; readonly client: Client }> {
   const count = (kind: keyof typeof SIZES): number => Math.ceil(factor * SIZES[kind]);
   const cluster = started.use(await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] }));
   const options = { endpoints: cluster.clientUrls, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };

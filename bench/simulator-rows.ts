@@ -10,7 +10,9 @@ const OPERATIONS_PER_SECOND = 50;
 
 const [seconds = 60, runs = 10] = process.argv.slice(2).map(Number);
 if (!(seconds > 0 && Number.isInteger(runs) && runs > 0)) {
-  process.stderr.write(`simulator: expected virtual seconds and a run count, got "${process.argv.slice(2).join(" ")}"\n`);
+  process.stderr.write(
+    `simulator: expected virtual seconds and a run count, got "${process.argv.slice(2).join(" ")}"\n`,
+  );
   process.exit(2);
 }
 

@@ -13,7 +13,7 @@ import { packageVersion } from "../src/cli/package.ts";
 import type { SystemName } from "../src/lab/simulator/index.ts";
 import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { hasScenarios } from "../src/lab/systems/index.ts";
-import type { ShrinkWorkerResult, ShrinkTask } from "../test/lab/simulator/replay/shrink-worker.ts";
+import type { ShrinkTask, ShrinkWorkerResult } from "../test/lab/simulator/replay/shrink-worker.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
 import type { PlantedBug } from "../test/mutations/planted-bug.ts";
@@ -110,7 +110,11 @@ function resultRow({ name }: PlantedBug, seed: string, shrunk: NonNullable<Shrin
   };
 }
 
-function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNullable<ShrinkWorkerResult["shrunk"]>): void {
+function keep(
+  directory: string,
+  bug: PlantedBug,
+  { scenario, violation }: NonNullable<ShrinkWorkerResult["shrunk"]>,
+): void {
   mkdirSync(directory, { recursive: true });
   const remarks = [
     `This scenario violated "${violation.rule}" with an injected bug: ${bug.does}.`,

@@ -59,7 +59,8 @@ if (values.help) {
 }
 
 async function run(peer: string): Promise<void> {
-  const comparison = COMPARISONS.get(peer) ?? fail(`--peer ${peer}: must be one of ${[...COMPARISONS.keys()].join(", ")}`);
+  const comparison =
+    COMPARISONS.get(peer) ?? fail(`--peer ${peer}: must be one of ${[...COMPARISONS.keys()].join(", ")}`);
   if (rounds === 0) fail("--rounds must be at least 1");
   if ((peer === "nats" || peer === "floor") && (secure || values.keys !== undefined))
     fail(`--peer ${peer} does not support --tls or --keys`);

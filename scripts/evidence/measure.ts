@@ -9,7 +9,7 @@ import path from "node:path";
 import { stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
 import { describeReleases, type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
-import { isRefusal, type PartName, type Parts, Refusal, type PartContext } from "./part.ts";
+import { isRefusal, type PartContext, type PartName, type Parts, Refusal } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 

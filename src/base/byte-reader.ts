@@ -144,6 +144,8 @@ export class ByteReader {
   }
 
   private safe(value: number): number {
-    return Number.isSafeInteger(value) && value >= 0 ? value : this.fail("an integer is negative, fractional or too large");
+    return Number.isSafeInteger(value) && value >= 0
+      ? value
+      : this.fail("an integer is negative, fractional or too large");
   }
 }

@@ -16,7 +16,7 @@ import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts"
 import { InputError } from "../platform/input/index.ts";
 import { writeStderr } from "../platform/terminal/index.ts";
 import { exitWhenOutputIsClosed } from "./closed-output.ts";
-import { withBooleanValues, moveGlobalFlags } from "./db/leading-flags.ts";
+import { moveGlobalFlags, withBooleanValues } from "./db/leading-flags.ts";
 import { exitOnUnhandledSignals } from "./init-signals.ts";
 import { programFor } from "./program.ts";
 

@@ -207,7 +207,8 @@ function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   checkOptions("open", given, RULES);
   const options: OpenOptions<string | URL> = withoutAbsent(given);
   const { dir, restoreFrom, shared, cluster, secret, tls } = options;
-  if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, which processes use to find the shared member");
+  if (dir === undefined && isOn(shared))
+    throw invalid("shared needs dir, which processes use to find the shared member");
   // An explicit `dir: undefined` or `dir: null` is probably a mistake, such as an unset environment variable.
   if (dir === undefined && "dir" in given)
     warnOnce(`open: dir is ${given.dir}, so the data is deleted on close`, () => "; give a path, or leave dir out");

@@ -63,7 +63,11 @@ const broken: readonly (readonly [rule: string, node: () => Raft, step: (raft: R
     },
   ],
   ["nothing beyond the log is sent", leader, (raft) => Object.assign(progressOfB(raft), { nextIndex: 3 })],
-  ["only the replicate state has inflights", leader, (raft) => progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 })],
+  [
+    "only the replicate state has inflights",
+    leader,
+    (raft) => progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 }),
+  ],
   [
     "in-flight messages have a response timer",
     leader,
@@ -72,7 +76,11 @@ const broken: readonly (readonly [rule: string, node: () => Raft, step: (raft: R
       progressOfB(raft).inflights.add({ lastIndex: 1, bytes: 1 });
     },
   ],
-  ["a transfer exists exactly in the snapshot state", leader, (raft) => Object.assign(progressOfB(raft), { state: "snapshot" })],
+  [
+    "a transfer exists exactly in the snapshot state",
+    leader,
+    (raft) => Object.assign(progressOfB(raft), { state: "snapshot" }),
+  ],
   ["the current term never decreases", follower, ({ voting }) => Object.assign(voting, { currentTerm: 2 })],
   ["one vote a term (§5.2)", leader, ({ voting }) => Object.assign(voting, { votedFor: undefined })],
 ];

@@ -60,7 +60,10 @@ function checkProgress({ leader, node, stateMachine }: Raft): void {
     assert(progress.matchIndex <= stateMachine.log.lastIndex, "matchIndex lies within the leader's log");
     assert(progress.nextIndex <= stateMachine.log.lastIndex + 1, "nothing beyond the log is sent");
     assert(progress.state === "replicate" || progress.inflights.count === 0, "only the replicate state has inflights");
-    assert(progress.inflights.count === 0 || progress.awaitingTicks !== undefined, "in-flight messages have a response timer");
+    assert(
+      progress.inflights.count === 0 || progress.awaitingTicks !== undefined,
+      "in-flight messages have a response timer",
+    );
     assert(
       (progress.state === "snapshot") === (progress.transfer !== undefined),
       "a transfer exists exactly in the snapshot state",

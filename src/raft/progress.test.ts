@@ -61,7 +61,11 @@ const snapshot = {
 function assertInvariants(progress: Progress): void {
   assert.ok(progress.matchIndex >= 0 && progress.matchIndex < progress.nextIndex, "0 <= matchIndex < nextIndex");
   assert.ok(progress.state === "replicate" || progress.inflights.count === 0, "only the replicate state has inflights");
-  assert.equal(progress.state === "snapshot", progress.transfer !== undefined, "a transfer exists exactly in the snapshot state");
+  assert.equal(
+    progress.state === "snapshot",
+    progress.transfer !== undefined,
+    "a transfer exists exactly in the snapshot state",
+  );
 }
 
 function assertNothingUnderWay(progress: Progress): void {
@@ -85,7 +89,8 @@ test("follower progress keeps its invariants for any response sequence, and igno
           progress.inflights.add({ lastIndex: progress.nextIndex - 1, bytes: value });
           progress.awaitingTicks = 0;
         }
-        if (act === "match") assert.equal(advanceMatch(progress, value, 0), value > matchIndex, "only a higher index advances");
+        if (act === "match")
+          assert.equal(advanceMatch(progress, value, 0), value > matchIndex, "only a higher index advances");
         if (act === "probe") becomeProbe(progress, matchIndex + 1 + value);
         if (act === "replicate") becomeReplicate(progress);
         if (act === "snapshot") becomeSnapshot(progress, snapshot);

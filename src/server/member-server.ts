@@ -272,6 +272,7 @@ function logStart(log: Logger, { config, identity, start, files, replica }: Star
       { bytes: recovered.tornBytes },
       "removed an incomplete write from the end of the log; it was never acknowledged",
     );
-  for (const damage of recovered.damagedSnapshots) log.warn({ damage }, "snapshot damaged; using the previous snapshot");
+  for (const damage of recovered.damagedSnapshots)
+    log.warn({ damage }, "snapshot damaged; using the previous snapshot");
   if (isRestart) for (const warning of restartWarnings(config, identity, replica.members())) log.warn(warning);
 }

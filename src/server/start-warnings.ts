@@ -83,9 +83,7 @@ function missingJoinFlags(config: ServerConfig): readonly string[] {
 function ignoredJoinFlags(config: ServerConfig): readonly string[] {
   // With `auto`, the other members join this one.
   if (config.initialCluster.length === 1 || config.initialClusterState === "auto") return [];
-  return [
-    `--initial-cluster is ignored: the data directory holds a single-member cluster. ${howToJoin(config)}`,
-  ];
+  return [`--initial-cluster is ignored: the data directory holds a single-member cluster. ${howToJoin(config)}`];
 }
 
 function howToJoin({ dataDir }: ServerConfig): string {

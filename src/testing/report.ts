@@ -158,7 +158,9 @@ function timeText(ms: number): string {
 function faultCount(first: Outcome, shrunk: Outcome): string[] {
   const [drawn, kept] = [first, shrunk].map(faultCountOf);
   if (drawn === 0) return [];
-  return [kept === 0 ? "The test also fails when sim.chaos injects no faults." : `Shrinking kept ${kept} of ${drawn} faults.`];
+  return [
+    kept === 0 ? "The test also fails when sim.chaos injects no faults." : `Shrinking kept ${kept} of ${drawn} faults.`,
+  ];
 }
 
 function commandLine(words: readonly string[]): string {

@@ -69,7 +69,9 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   assert.equal(events.at(-1).detail, "AssertionError: the app started 2 times");
 
   process.env["KEELSON_SEED"] = "ten";
-  await assert.rejects(simulate({}, startsOnce), { message: "KEELSON_SEED must be a non-negative integer, but is 'ten'" });
+  await assert.rejects(simulate({}, startsOnce), {
+    message: "KEELSON_SEED must be a non-negative integer, but is 'ten'",
+  });
 });
 
 test("concurrent calls of simulate produce the same hashes as sequential runs", async () => {

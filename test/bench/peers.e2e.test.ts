@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { measureClient } from "../../bench/peer/client-rows.ts";
 import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
-import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 

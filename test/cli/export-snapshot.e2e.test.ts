@@ -8,7 +8,9 @@ import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
 
 for (const product of PRODUCTS) {
-  test(`export reads earlier revisions of ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, async (t) => {
+  test(`export reads earlier revisions of ${product}`, {
+    skip: product === "etcd" && skipWithout("etcd"),
+  }, async (t) => {
     const { client, directory, run } = await startShell(product);
     const save = async (file: string) => assert.equal((await run(["snapshot", "save", file])).status, 0);
     const exportFrom = (file: string, ...flags: string[]) => run(["export", "a/", "--snapshot", file, ...flags]);

@@ -60,7 +60,12 @@ describe("commands on a member that requires certificates", { concurrency: true 
       /: the server's certificate comes from an unknown authority/,
     ],
     ["a missing file", ["--cacert", "nowhere.crt"], 2, /^keelson: --cacert: ENOENT: no such file or directory/],
-    ["a certificate without a key", ["--cert", file("alice.crt")], 2, /^keelson: --cert: the matching private key is also required$/],
+    [
+      "a certificate without a key",
+      ["--cert", file("alice.crt")],
+      2,
+      /^keelson: --cert: the matching private key is also required$/,
+    ],
     [
       "the wrong key",
       [...flags.slice(2, 5), file("ca.key")],

@@ -182,7 +182,11 @@ async function serve(options: ContainerOptions = { mounts: [{ target: DATA }] })
 }
 
 /** Runs a command in another container on the member's network. Returns its output, and throws if it fails. */
-async function runOnNetworkOf(member: Container, args: readonly string[], options: ContainerOptions = {}): Promise<string> {
+async function runOnNetworkOf(
+  member: Container,
+  args: readonly string[],
+  options: ContainerOptions = {},
+): Promise<string> {
   const env = { ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
   const { status, stdout, stderr } = await image.run({ args, env, network: networkOf(member), ...options });
   assert.equal(status, 0, `${args.join(" ")}\n${stderr}`);

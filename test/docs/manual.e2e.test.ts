@@ -83,7 +83,8 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await hosts[1].paste(section.next());
     await putData(hosts[0]);
     await assertCluster(hosts);
-    for (const { member } of hosts) assert.doesNotMatch(member.output, /listens only on|(a new|holds a) single-member cluster/);
+    for (const { member } of hosts)
+      assert.doesNotMatch(member.output, /listens only on|(a new|holds a) single-member cluster/);
   });
 
   // The users are added to the cluster with TLS, in the order of the page.

@@ -39,7 +39,9 @@ await db.compact(deleted.header.revision, { physical: true }).catch(({ message }
 await eventually("a write succeeds", () => db.put("again", value));`;
 
 for (const valueBytes of [300, 4200, 500_000])
-  test(`a member recovers from a crash after ${valueBytes}-byte values fill its disk during a backup`, { skip }, async () => {
+  test(`a member recovers from a crash after ${valueBytes}-byte values fill its disk during a backup`, {
+    skip,
+  }, async () => {
     await using volume = await PrivateVolume.create(128);
     const [program, ...words] = volume.prefix;
     const node = [process.execPath, "--input-type=module", "-e", PROGRAM, `${volume.directory}/data`, `${valueBytes}`];

@@ -136,7 +136,10 @@ test("embedded members form a cluster, and lose no write to kill -9, a rolling r
 
 test("a member that other hosts can reach warns if it has neither a secret nor certificates", { skip }, async () => {
   await using network = new Network();
-  const copy = await startInstance(await network.addMachine(ADDRESSES.a), { name: "a", cluster: { a: "10.0.0.1:2380" } });
+  const copy = await startInstance(await network.addMachine(ADDRESSES.a), {
+    name: "a",
+    cluster: { a: "10.0.0.1:2380" },
+  });
   await copy.prints(/^keelson: .* WARN +anyone who can reach http:\/\/10\.0\.0\.1:2380 .* set `secret`/m);
   assert.equal(await copy.stop("SIGTERM"), 0);
 });

@@ -133,52 +133,62 @@ test("a failed open rejects with a one-line error and leaves no process", linux,
   assert.deepEqual(childrenOf(process.pid), []);
 });
 
-test("embedded members form a cluster with TLS and a secret, and expose neither the key nor the secret", linux, async (t) => {
-  const log = logOf(t);
-  const cluster = await clusterOf("a", "b");
-  const authority = await createAuthority();
-  const tls = { ...(await issueCertificate(authority, { name: "member", hosts: ["127.0.0.1"] })), ca: authority.cert };
-  const options = { cluster, tls: { ca: tls.ca, cert: tls.cert, key: Buffer.from(tls.key) }, secret: SECRET };
-  const dir = temporaryDirectory();
-  await using a = await open({ ...options, name: "a", dir });
-  const member = memberOf();
-  const directory = path.join(dir, "run");
-  await eventually("it has a peer port", () => tcpSocketsOf(member).length > 0);
-  assert.equal(statSync(directory).mode & 0o777, 0o700);
-  assert.deepEqual(readdirSync(directory), ["client.sock", "lock.db"]);
-  for (const file of ["cmdline", "environ"])
-    assert.doesNotMatch(readFileSync(`/proc/${member}/${file}`, "utf8"), /thirty-two|PRIVATE KEY/);
-  await assert.rejects(a.ready({ signal: AbortSignal.timeout(1) }), { name: "TimeoutError" });
+test(
+  "embedded members form a cluster with TLS and a secret, and expose neither the key nor the secret",
+  linux,
+  async (t) => {
+    const log = logOf(t);
+    const cluster = await clusterOf("a", "b");
+    const authority = await createAuthority();
+    const tls = {
+      ...(await issueCertificate(authority, { name: "member", hosts: ["127.0.0.1"] })),
+      ca: authority.cert,
+    };
+    const options = { cluster, tls: { ca: tls.ca, cert: tls.cert, key: Buffer.from(tls.key) }, secret: SECRET };
+    const dir = temporaryDirectory();
+    await using a = await open({ ...options, name: "a", dir });
+    const member = memberOf();
+    const directory = path.join(dir, "run");
+    await eventually("it has a peer port", () => tcpSocketsOf(member).length > 0);
+    assert.equal(statSync(directory).mode & 0o777, 0o700);
+    assert.deepEqual(readdirSync(directory), ["client.sock", "lock.db"]);
+    for (const file of ["cmdline", "environ"])
+      assert.doesNotMatch(readFileSync(`/proc/${member}/${file}`, "utf8"), /thirty-two|PRIVATE KEY/);
+    await assert.rejects(a.ready({ signal: AbortSignal.timeout(1) }), { name: "TimeoutError" });
 
-  await using b = await open({ ...options, name: "b" });
-  await Promise.all([a.ready(), b.ready()]);
-  await eventually("a write succeeds", () => a.put("greeting", "hello"));
-  assert.equal((await b.getKey("greeting"))?.text, "hello");
-  const urls = (await b.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
-  assert.deepEqual(urls.sort(), [`https://${cluster["a"]}`, `https://${cluster["b"]}`].sort());
+    await using b = await open({ ...options, name: "b" });
+    await Promise.all([a.ready(), b.ready()]);
+    await eventually("a write succeeds", () => a.put("greeting", "hello"));
+    assert.equal((await b.getKey("greeting"))?.text, "hello");
+    const urls = (await b.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
+    assert.deepEqual(urls.sort(), [`https://${cluster["a"]}`, `https://${cluster["b"]}`].sort());
 
-  await eventually("a knows b", async () => (await a.cluster.members()).every(({ name }) => name !== ""));
-  await b.stop();
-  await eventually("a warning names b", () => /to peer "b" \([0-9a-f]+\): /.test(log()));
-  await eventually("`ready` waits for a leader again", () =>
-    a.ready({ signal: AbortSignal.timeout(10) }).then(
-      () => false,
-      () => true,
-    ),
-  );
-  {
-    // The data of b was temporary, and a alone has no quorum to replace it.
-    await using _empty = await open({ ...options, name: "b" });
-    await eventually("b says why it waits", () =>
-      log().includes("the cluster has no leader that this member can reach"),
+    await eventually("a knows b", async () => (await a.cluster.members()).every(({ name }) => name !== ""));
+    await b.stop();
+    await eventually("a warning names b", () => /to peer "b" \([0-9a-f]+\): /.test(log()));
+    await eventually("`ready` waits for a leader again", () =>
+      a.ready({ signal: AbortSignal.timeout(10) }).then(
+        () => false,
+        () => true,
+      ),
     );
-  }
+    {
+      // The data of b was temporary, and a alone has no quorum to replace it.
+      await using _empty = await open({ ...options, name: "b" });
+      await eventually("b says why it waits", () =>
+        log().includes("the cluster has no leader that this member can reach"),
+      );
+    }
 
-  const waiting = assert.rejects(a.ready(), /was stopped/);
-  await Promise.all([a.stop(), waiting]);
-  await assert.rejects(open({ dir }), /holds a member of the cluster https:.*; open it with its `name` and `cluster`$/);
-  await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
-});
+    const waiting = assert.rejects(a.ready(), /was stopped/);
+    await Promise.all([a.stop(), waiting]);
+    await assert.rejects(
+      open({ dir }),
+      /holds a member of the cluster https:.*; open it with its `name` and `cluster`$/,
+    );
+    await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
+  },
+);
 
 test("without a secret, an embedded member that has lost its data cannot rejoin", async (t) => {
   logOf(t);
@@ -274,29 +284,33 @@ for (const [moment, codeFor] of Object.entries(MOMENTS)) {
   });
 }
 
-test("an embedded member ignores signals, and does not inherit the application's Node or etcd settings", linux, async () => {
-  const temporary = path.join(temporaryDirectory(), `with a space and ${"x".repeat(100)}`);
-  mkdirSync(temporary);
-  const env = { TMPDIR: temporary, NODE_OPTIONS: "--no-deprecation", ETCD_NAME: "other", NOTIFY_SOCKET: "/none" };
-  await using program = start(
-    `await using db = await open({ heapMb: 200 });
+test(
+  "an embedded member ignores signals, and does not inherit the application's Node or etcd settings",
+  linux,
+  async () => {
+    const temporary = path.join(temporaryDirectory(), `with a space and ${"x".repeat(100)}`);
+    mkdirSync(temporary);
+    const env = { TMPDIR: temporary, NODE_OPTIONS: "--no-deprecation", ETCD_NAME: "other", NOTIFY_SOCKET: "/none" };
+    await using program = start(
+      `await using db = await open({ heapMb: 200 });
     console.log("open");
     await new Promise((resolve) => process.stdin.once("data", resolve));
     process.stdin.destroy();
     await db.put("a", "b");
     console.log((await db.cluster.members())[0].name);`,
-    env,
-  );
-  await program.prints("open");
-  const member = memberOf(program.pid);
-  assert.doesNotMatch(readFileSync(`/proc/${member}/environ`, "utf8"), /NODE_OPTIONS|ETCD_NAME|NOTIFY_SOCKET/);
-  assert.match(readFileSync(`/proc/${member}/cmdline`, "utf8"), /--max-old-space-size=200\0/);
-  for (const signal of ["SIGTERM", "SIGINT"]) process.kill(member, signal);
-  program.write("\n");
-  assert.equal(await program.ended(), 0, program.output);
-  assert.equal(program.stdout, "open\ndefault\n");
-  assert.ok(hasExited(member));
-});
+      env,
+    );
+    await program.prints("open");
+    const member = memberOf(program.pid);
+    assert.doesNotMatch(readFileSync(`/proc/${member}/environ`, "utf8"), /NODE_OPTIONS|ETCD_NAME|NOTIFY_SOCKET/);
+    assert.match(readFileSync(`/proc/${member}/cmdline`, "utf8"), /--max-old-space-size=200\0/);
+    for (const signal of ["SIGTERM", "SIGINT"]) process.kill(member, signal);
+    program.write("\n");
+    assert.equal(await program.ended(), 0, program.output);
+    assert.equal(program.stdout, "open\ndefault\n");
+    assert.ok(hasExited(member));
+  },
+);
 
 test("concurrent stop calls complete a pending lock release and a pending once record", async () => {
   const dir = temporaryDirectory();

@@ -106,30 +106,37 @@ test("`stop` during a restart waits for the member that it has started", linux, 
   assert.deepEqual(readdirSync(path.join(options.dir, "run")), ["lock.db"]);
 });
 
-test("releaseOnExit releases locks and elections at process exit, not at `stop`, and keeps other leases", linux, async (t) => {
-  logOf(t);
-  const options = newOptions();
-  await using db = await open(options);
-  const holder = (name: string, { releaseOnExit = true, next = "" }) =>
-    start(`const db = await open(${JSON.stringify({ ...options, releaseOnExit })});
+test(
+  "releaseOnExit releases locks and elections at process exit, not at `stop`, and keeps other leases",
+  linux,
+  async (t) => {
+    logOf(t);
+    const options = newOptions();
+    await using db = await open(options);
+    const holder = (name: string, { releaseOnExit = true, next = "" }) =>
+      start(`const db = await open(${JSON.stringify({ ...options, releaseOnExit })});
       await db.lock("${name}", { ttlSeconds: ${ttlSeconds} });
       await db.campaign("${name}-election", "", { ttlSeconds: ${ttlSeconds} });
       await db.put("leased/${name}", "", { lease: await db.lease(${ttlSeconds}) });
       ${next}; console.log("holds"); process.stdin.resume();`);
-  await using killed = holder("killed", {});
-  await using stopped = holder("stopped", { next: "await db.stop()" });
-  await using optedOut = holder("opted-out", { releaseOnExit: false });
-  await Promise.all([killed, stopped, optedOut].map((program) => program.prints("holds")));
-  await optedOut.stop("SIGKILL");
-  await killed.stop("SIGKILL");
-  await Promise.all([db.lock("killed"), db.campaign("killed-election", "")]);
-  assert.equal(await db.tryLock("stopped"), undefined);
+    await using killed = holder("killed", {});
+    await using stopped = holder("stopped", { next: "await db.stop()" });
+    await using optedOut = holder("opted-out", { releaseOnExit: false });
+    await Promise.all([killed, stopped, optedOut].map((program) => program.prints("holds")));
+    await optedOut.stop("SIGKILL");
+    await killed.stop("SIGKILL");
+    await Promise.all([db.lock("killed"), db.campaign("killed-election", "")]);
+    assert.equal(await db.tryLock("stopped"), undefined);
 
-  process.kill(memberIn(options.dir), "SIGKILL");
-  await stopped.stop("SIGKILL");
-  await eventually("its lock is free", () => db.lock("stopped"));
-  assert.deepEqual([await db.tryLock("opted-out"), (await db.get("leased/", { prefix: true })).count], [undefined, 3]);
-});
+    process.kill(memberIn(options.dir), "SIGKILL");
+    await stopped.stop("SIGKILL");
+    await eventually("its lock is free", () => db.lock("stopped"));
+    assert.deepEqual(
+      [await db.tryLock("opted-out"), (await db.get("leased/", { prefix: true })).count],
+      [undefined, 3],
+    );
+  },
+);
 
 test("one holder file records the locks of all threads, which are released when the process exits", linux, async () => {
   const options = newOptions();
@@ -155,24 +162,28 @@ test("one holder file records the locks of all threads, which are released when 
   assert.equal(await locks(), 0);
 });
 
-test("after SIGTERM, a shared member runs until the process that started it detaches, and is then replaced", linux, async (t) => {
-  const log = logOf(t);
-  const options = newOptions();
-  await using starter = start(`const db = await open(${JSON.stringify(options)}); console.log("open");
+test(
+  "after SIGTERM, a shared member runs until the process that started it detaches, and is then replaced",
+  linux,
+  async (t) => {
+    const log = logOf(t);
+    const options = newOptions();
+    await using starter = start(`const db = await open(${JSON.stringify(options)}); console.log("open");
     process.stdin.once("data", () => db.put("last", "words").then(() => db.stop()).then(() => console.log("left")));`);
-  await starter.prints("open");
-  await using db = await open(options);
-  const lock = await db.lock("held", { ttlSeconds });
-  const first = memberIn(options.dir);
-  process.kill(first, "SIGTERM");
-  await (await open(options)).stop();
-  assert.deepEqual([await db.increment("n"), memberIn(options.dir)], [1, first]);
-  starter.write("\n");
-  await starter.prints("left");
-  await eventually("it exits", () => hasExited(first));
-  assert.equal((await eventually("a successor answers", () => db.getKey("last")))?.text, "words");
-  assert.deepEqual([(await db.lockHolder("held"))?.revision, log()], [lock.revision, ""]);
-});
+    await starter.prints("open");
+    await using db = await open(options);
+    const lock = await db.lock("held", { ttlSeconds });
+    const first = memberIn(options.dir);
+    process.kill(first, "SIGTERM");
+    await (await open(options)).stop();
+    assert.deepEqual([await db.increment("n"), memberIn(options.dir)], [1, first]);
+    starter.write("\n");
+    await starter.prints("left");
+    await eventually("it exits", () => hasExited(first));
+    assert.equal((await eventually("a successor answers", () => db.getKey("last")))?.text, "words");
+    assert.deepEqual([(await db.lockHolder("held"))?.revision, log()], [lock.revision, ""]);
+  },
+);
 
 test("a shared member outlives the process that started it, until it receives SIGTERM", linux, async () => {
   const options = newOptions();
@@ -222,40 +233,48 @@ test("an idle watch survives a shared member's restart after its start revision 
   assert.equal((await next).value?.events[0]?.kv.text, "now");
 });
 
-test("a newer package version upgrades the shared member, and an older version never downgrades it", linux, async (t) => {
-  logOf(t);
-  const options = newOptions();
-  const [older, newer] = [await release("1.9.0"), await release("1.10.0")];
-  const runsNewer = () => readFileSync(`/proc/${memberIn(options.dir)}/cmdline`, "utf8").includes(newer.project);
-  await using first = await older.open(options);
-  const lock = await first.lock("held", { ttlSeconds });
-  await (await newer.open({ ...options, heapMb: 500 })).stop();
-  assert.equal(runsNewer(), false, "other options cause no upgrade");
-  await using second = await newer.open(options);
-  await using third = await older.open(options);
-  await first.ready();
-  await second.stop();
-  assert.equal(runsNewer(), true);
-  process.kill(memberIn(options.dir), "SIGKILL");
-  assert.equal((await eventually("it answers", () => third.lockHolder("held")))?.revision, lock.revision);
-  assert.equal(runsNewer(), true);
-});
+test(
+  "a newer package version upgrades the shared member, and an older version never downgrades it",
+  linux,
+  async (t) => {
+    logOf(t);
+    const options = newOptions();
+    const [older, newer] = [await release("1.9.0"), await release("1.10.0")];
+    const runsNewer = () => readFileSync(`/proc/${memberIn(options.dir)}/cmdline`, "utf8").includes(newer.project);
+    await using first = await older.open(options);
+    const lock = await first.lock("held", { ttlSeconds });
+    await (await newer.open({ ...options, heapMb: 500 })).stop();
+    assert.equal(runsNewer(), false, "other options cause no upgrade");
+    await using second = await newer.open(options);
+    await using third = await older.open(options);
+    await first.ready();
+    await second.stop();
+    assert.equal(runsNewer(), true);
+    process.kill(memberIn(options.dir), "SIGKILL");
+    assert.equal((await eventually("it answers", () => third.lockHolder("held")))?.revision, lock.revision);
+    assert.equal(runsNewer(), true);
+  },
+);
 
-test("opening a shared member that is in use rejects a different secret, and warns about different flags", linux, async (t) => {
-  const log = logOf(t);
-  const options = { ...newOptions(), name: "a", cluster: await clusterOf("a", "b"), secret: SECRET };
-  await using program = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
-  await program.prints("open");
-  await assert.rejects(open({ ...options, secret: `${SECRET}!` }), /with another `cluster`, `name` or `secret`/);
-  const misspelt = { ...options, flags: { "snapshot-cuont": "5" } };
-  await (await open(misspelt)).stop();
-  assert.match(log(), /keeps the package, `flags`/);
-  await program.stop("SIGKILL");
-  await eventually("the new flags are applied", () =>
-    assert.rejects(
-      open(misspelt).then((db) => db.stop()),
-      /no flag --snapshot-cuont/,
-    ),
-  );
-  await noneLeftIn(options.dir);
-});
+test(
+  "opening a shared member that is in use rejects a different secret, and warns about different flags",
+  linux,
+  async (t) => {
+    const log = logOf(t);
+    const options = { ...newOptions(), name: "a", cluster: await clusterOf("a", "b"), secret: SECRET };
+    await using program = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
+    await program.prints("open");
+    await assert.rejects(open({ ...options, secret: `${SECRET}!` }), /with another `cluster`, `name` or `secret`/);
+    const misspelt = { ...options, flags: { "snapshot-cuont": "5" } };
+    await (await open(misspelt)).stop();
+    assert.match(log(), /keeps the package, `flags`/);
+    await program.stop("SIGKILL");
+    await eventually("the new flags are applied", () =>
+      assert.rejects(
+        open(misspelt).then((db) => db.stop()),
+        /no flag --snapshot-cuont/,
+      ),
+    );
+    await noneLeftIn(options.dir);
+  },
+);

@@ -12,19 +12,23 @@ const TTL_SECONDS = 3;
 /** After a kill, a lease may expire a second late. */
 const ENDED_MS = 1000 * TTL_SECONDS + 1100;
 
-test("a lock whose TTL passes while its killed member is down is free immediately after the restart", linux, async (t) => {
-  logOf(t);
-  const dir = temporaryDirectory();
-  const killed = await open({ dir });
-  const lock = await killed.lock("import", { ttlSeconds: TTL_SECONDS });
-  await killed.lock("long", { ttlSeconds: 3600 });
-  process.kill(memberIn(dir), "SIGKILL");
-  await eventually("the member has failed", () => killed.failed.aborted);
-  await delay(ENDED_MS);
-  await using db = await open({ dir });
-  assert.equal(await db.getKey(lock.key), undefined);
-  assert.equal(await db.tryLock("long"), undefined, "a lease that isn't due stays");
-});
+test(
+  "a lock whose TTL passes while its killed member is down is free immediately after the restart",
+  linux,
+  async (t) => {
+    logOf(t);
+    const dir = temporaryDirectory();
+    const killed = await open({ dir });
+    const lock = await killed.lock("import", { ttlSeconds: TTL_SECONDS });
+    await killed.lock("long", { ttlSeconds: 3600 });
+    process.kill(memberIn(dir), "SIGKILL");
+    await eventually("the member has failed", () => killed.failed.aborted);
+    await delay(ENDED_MS);
+    await using db = await open({ dir });
+    assert.equal(await db.getKey(lock.key), undefined);
+    assert.equal(await db.tryLock("long"), undefined, "a lease that isn't due stays");
+  },
+);
 
 test("if an embedded member has a client port, a restart resets each lease's TTL, as in etcd", async () => {
   const url = `http://127.0.0.1:${await freePorts(1)}`;

@@ -62,11 +62,8 @@ test("a volume that history has filled opens with all acknowledged writes, and r
   assert.match(log, /compacted the log to reclaim space/);
 });
 
-test(
-  "on a volume filled by another process, a member serves reads and backups until space is freed",
-  options,
-  () => {
-    const log = onSmallVolume(`
+test("on a volume filled by another process, a member serves reads and backups until space is freed", options, () => {
+  const log = onSmallVolume(`
     { await using db = await open({ dir }); await db.put("key", "1"); }
     assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
     await using db = await open({ dir });
@@ -75,16 +72,12 @@ test(
     await assert.rejects(db.put("key", "2"), /only serves reads/);
     fs.rmSync(dir + "/other");
     await putAgain(db);`);
-    assert.match(log, /only serves reads/);
-  },
-);
+  assert.match(log, /only serves reads/);
+});
 
 for (const how of ["killed", "killed while idle", "stopped"]) {
-  test(
-    `a member that was ${how} reclaims its WAL padding to start on a completely full volume`,
-    options,
-    () => {
-      const program = `
+  test(`a member that was ${how} reclaims its WAL padding to start on a completely full volume`, options, () => {
+    const program = `
     const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "1h" } });
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
@@ -97,10 +90,9 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
     await using db = await open({ dir });
     assert.equal((await db.getKey("last")).text, "1");
     await putAgain(db);`;
-      // On a busy machine, an unused preallocated WAL segment may be left over. The volume must be large enough for the
-      // second startup even then, or that startup would already shorten the log.
-      const log = onSmallVolume(program, { mib: 160 });
-      assert.equal(log.match(/compacted the log to reclaim space/g)?.length, 1, log);
-    },
-  );
+    // On a busy machine, an unused preallocated WAL segment may be left over. The volume must be large enough for the
+    // second startup even then, or that startup would already shorten the log.
+    const log = onSmallVolume(program, { mib: 160 });
+    assert.equal(log.match(/compacted the log to reclaim space/g)?.length, 1, log);
+  });
 }

@@ -35,25 +35,29 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
     });
   });
 
-  test("nodemon: a restart handler can still use the member, and the new process acquires the lock", linux, async () => {
-    await installed();
-    const cwd = folder(project, "nodemon", { "app.mjs": RESTARTED });
-    const words = [
-      toolIn("nodemon/bin/nodemon.js"),
-      "--no-update-notifier",
-      "--verbose",
-      "--ignore",
-      "data/",
-      "app.mjs",
-    ];
-    await using nodemon = new RunningProgram(process.execPath, words, { cwd, env, inheritsEnv: false });
-    await nodemon.prints(/watching \d+ file/);
-    await nodemon.prints("locked after 0");
-    appendFileSync(path.join(cwd, "app.mjs"), "\n");
-    await nodemon.prints("locked after 1");
-    await nodemon.stop("SIGTERM");
-    await eventually("no member is left", () => processesIn(path.join(cwd, "data")).length === 0);
-  });
+  test(
+    "nodemon: a restart handler can still use the member, and the new process acquires the lock",
+    linux,
+    async () => {
+      await installed();
+      const cwd = folder(project, "nodemon", { "app.mjs": RESTARTED });
+      const words = [
+        toolIn("nodemon/bin/nodemon.js"),
+        "--no-update-notifier",
+        "--verbose",
+        "--ignore",
+        "data/",
+        "app.mjs",
+      ];
+      await using nodemon = new RunningProgram(process.execPath, words, { cwd, env, inheritsEnv: false });
+      await nodemon.prints(/watching \d+ file/);
+      await nodemon.prints("locked after 0");
+      appendFileSync(path.join(cwd, "app.mjs"), "\n");
+      await nodemon.prints("locked after 1");
+      await nodemon.stop("SIGTERM");
+      await eventually("no member is left", () => processesIn(path.join(cwd, "data")).length === 0);
+    },
+  );
 
   test("TypeScript 5 with module: commonjs finds the types of every entry, and its output runs", async () => {
     await installed();

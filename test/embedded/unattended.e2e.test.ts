@@ -67,17 +67,21 @@ test("a deleted or moved directory aborts `failed`", async (t) => {
   await lose(true, (dir) => renameSync(dir, `${dir}-old`));
 });
 
-test("with `releaseOnExit`, a lock is free after its application and member are killed and restarted", linux, async () => {
-  const dir = temporaryDirectory();
-  writeFileSync(path.join(dir, "run"), "the program's own file");
-  await using program = start(`const db = await open({ dir: "${dir}", releaseOnExit: true });
+test(
+  "with `releaseOnExit`, a lock is free after its application and member are killed and restarted",
+  linux,
+  async () => {
+    const dir = temporaryDirectory();
+    writeFileSync(path.join(dir, "run"), "the program's own file");
+    await using program = start(`const db = await open({ dir: "${dir}", releaseOnExit: true });
     await db.lock("held", { ttlSeconds: 900 }); console.log("holds"); process.stdin.resume();`);
-  await program.prints("holds");
-  process.kill(memberIn(dir), "SIGKILL");
-  await program.stop("SIGKILL");
-  await using db = await open({ dir });
-  assert.equal(await db.lockHolder("held"), undefined);
-});
+    await program.prints("holds");
+    process.kill(memberIn(dir), "SIGKILL");
+    await program.stop("SIGKILL");
+    await using db = await open({ dir });
+    assert.equal(await db.lockHolder("held"), undefined);
+  },
+);
 
 test("an embedded member stays writable across short runs that together write several times its quota", async (t) => {
   logOf(t);

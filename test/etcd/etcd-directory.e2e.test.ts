@@ -61,7 +61,9 @@ async function assertUsersHold(ctl: Etcdctl): Promise<void> {
 const hashOf = async (ctl: Etcdctl): Promise<string> =>
   (await ctl.prints(ROOT, "endpoint", "hashkv")).split(", ")[1] ?? "";
 
-test("Keelson opens a single-member etcd directory with its keys, history, leases, users and IDs", { skip }, async () => {
+test("Keelson opens a single-member etcd directory with its keys, history, leases, users and IDs", {
+  skip,
+}, async () => {
   const cluster = await Cluster.start({ product: "etcd", flags: ["--bcrypt-cost=4"] });
   const successor = asKeelson(cluster.member(0));
   try {

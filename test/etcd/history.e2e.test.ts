@@ -8,7 +8,9 @@ import { Cluster } from "../support/cluster/cluster.ts";
 import { collect } from "../support/collect.ts";
 import { etcdVersion, skipWithout } from "../support/system-programs.ts";
 
-test("client.history against etcd returns the full history or fails as unimplemented", { skip: skipWithout("etcd") }, async () => {
+test("client.history against etcd returns the full history or fails as unimplemented", {
+  skip: skipWithout("etcd"),
+}, async () => {
   await using cluster = await Cluster.start({ product: "etcd" });
   const endpoints = [cluster.endpoints];
   await using anyone = new Client({ endpoints });
@@ -33,6 +35,9 @@ test("client.history against etcd returns the full history or fails as unimpleme
     await read();
     assert.deepEqual(changes, ["put", "delete"]);
   } else {
-    await assert.rejects(read, { code: "unimplemented", message: /cannot report when a watch has delivered the complete history/ });
+    await assert.rejects(read, {
+      code: "unimplemented",
+      message: /cannot report when a watch has delivered the complete history/,
+    });
   }
 });

@@ -136,7 +136,9 @@ const ETCDS = [
 ];
 
 for (const { program, skip } of ETCDS) {
-  test(`Keelson parses the same values from any generated configuration that ${program} accepts`, { skip }, async (t) => {
+  test(`Keelson parses the same values from any generated configuration that ${program} accepts`, {
+    skip,
+  }, async (t) => {
     const cases = Number(KEELSON_CASES);
     let started = 0;
     for (let at = 0; at < cases; at++) if (await compare(program, Number(KEELSON_SEED) + at)) started++;

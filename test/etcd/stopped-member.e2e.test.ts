@@ -42,7 +42,9 @@ async function assertRefusedByEtcd(member: MemberProcess, dataDir = member.dataD
   assert.match(stderr, /member\/(snap\/)?\.touch: (not|is) a directory/);
 }
 
-test("an etcd directory is rejected while etcd is running, or if its backend lacks committed WAL entries", { skip }, async () => {
+test("an etcd directory is rejected while etcd is running, or if its backend lacks committed WAL entries", {
+  skip,
+}, async () => {
   const flags = ["--backend-batch-interval=1h", "--backend-batch-limit=1000000"];
   await using cluster = await Cluster.start({ product: "etcd", size: 3, flags });
   const leader = cluster.member(await cluster.leader());
@@ -142,7 +144,9 @@ test("after a crash at any step of an in-place migration, etcd cannot start and 
   }
 });
 
-test("a member with --wal-dir can be migrated in place, and moved back to etcd with Keelson's writes", { skip }, async () => {
+test("a member with --wal-dir can be migrated in place, and moved back to etcd with Keelson's writes", {
+  skip,
+}, async () => {
   await using cluster = await Cluster.create({ product: "etcd" });
   const member = cluster.member(0);
   const [walDir, backup] = [path.join(cluster.directory, "log"), path.join(cluster.directory, "backup.db")];

@@ -18,8 +18,7 @@ const skipped = (condition: string) => `false && (${condition})`;
 
 const NOTHING_TO_COMMIT =
   "a quorum index at or below the commit index commits nothing new, so the caller has nothing more to do";
-const COMPLETE =
-  "committed entries are in every later leader's log (Leader Completeness), so this case cannot occur";
+const COMPLETE = "committed entries are in every later leader's log (Leader Completeness), so this case cannot occur";
 const CALLER = "the caller has already checked that the node is the leader";
 
 /** The fields that identify a mutant in the list. */

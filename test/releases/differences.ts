@@ -92,7 +92,8 @@ export const DIFFERENCES: readonly Difference[] = [
     was: "status 2",
     is: TXN_RAN,
     kind: "correction",
-    reason: "0.3.0 rejected a comment after the end of a transaction, although its manual forbids only a request there.",
+    reason:
+      "0.3.0 rejected a comment after the end of a transaction, although its manual forbids only a request there.",
   },
   {
     program: "d036a0c/command-line.sh",

@@ -10,7 +10,10 @@ import { pairExports, type TypePair } from "./type-pairs.ts";
 /** Returns one line per breaking change, sorted. */
 export function typeBreaks(texts: { readonly earlier: string; readonly later: string }): readonly string[] {
   const { checker, pairs, gone } = pairExports(texts);
-  const breaks = pairs.flatMap((pair) => [...assignabilityErrors(checker, pair), ...removedParts(checker, pair, new Set())]);
+  const breaks = pairs.flatMap((pair) => [
+    ...assignabilityErrors(checker, pair),
+    ...removedParts(checker, pair, new Set()),
+  ]);
   return [...new Set([...gone.map((name) => `${name} is gone`), ...breaks])].sort();
 }
 

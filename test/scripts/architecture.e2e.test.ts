@@ -83,7 +83,10 @@ test("the import check fails if it finds no source files", async () => {
 test("a file that dependency-cruiser did not read is a violation", async () => {
   const blind: typeof cruise = async (_files, options) => cruise([], options);
   const { violations } = await checkImports(treeOf(VALID_TREE), { cruiser: blind });
-  assert.equal(violations.filter((violation) => violation.startsWith("unread: ")).length, Object.keys(VALID_TREE).length);
+  assert.equal(
+    violations.filter((violation) => violation.startsWith("unread: ")).length,
+    Object.keys(VALID_TREE).length,
+  );
 });
 
 /**

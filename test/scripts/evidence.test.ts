@@ -6,7 +6,12 @@ import { type TestContext, test } from "node:test";
 import { compare } from "../../bench/peer/report.ts";
 import { outdatedFiles, type Page } from "../../scripts/evidence/blocks.ts";
 import { AVAILABILITY_COSTS, whereEtcdIsAhead } from "../../scripts/evidence/etcd-ahead.ts";
-import { describeStatus, measureParts, type MeasurementPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
+import {
+  describeStatus,
+  type MeasurementPlan,
+  measureParts,
+  unfinishedCommit,
+} from "../../scripts/evidence/measure.ts";
 import type { Part } from "../../scripts/evidence/part.ts";
 import { PERFORMANCE_PAGE } from "../../scripts/evidence/performance-blocks.ts";
 import type { PerformanceResults } from "../../scripts/evidence/performance-parts.ts";
@@ -40,7 +45,7 @@ test("the evidence pages and the README match the stored results", () => {
   assert.deepEqual([...outdatedFiles(ROOT, RELIABILITY_PAGE).keys()], [], "run npm run reliability -- --write");
 });
 
-test("a generated evidence block says \"Not measured yet\" until all its parts have a result", () => {
+test('a generated evidence block says "Not measured yet" until all its parts have a result', () => {
   const root = temporaryDirectory();
   const written = (results: object): string => {
     const origin = { release: "1.0.0", commit: "0123456789", machine: "a machine" };

@@ -77,13 +77,18 @@ const ADVICE: readonly (readonly [call: string, advice: RegExp, main: () => unkn
   ["a socket", /Replace the code or library/, () => connect(port, "127.0.0.1")],
   ["a server", /Only a node:http server/, () => new Server().listen(0, "127.0.0.1")],
   ["a file write", /Use a synchronous function/, () => writeFile(scratch, "")],
-  ["a saved function reference", /saved before the run .* entry file/, () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
+  [
+    "a saved function reference",
+    /saved before the run .* entry file/,
+    () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore),
+  ],
   ["an update on a pre-existing client", /created during a run .* entry file/, () => early.client.increment("visits")],
   ["a watch on a pre-existing client", /created during a run .* entry file/, () => early.client.watch("key")],
 ];
 
 for (const [call, advice, main] of ADVICE)
-  test(`the guard against unsimulated work gives specific advice for ${call}`, () => assert.rejects(runApp(main), advice));
+  test(`the guard against unsimulated work gives specific advice for ${call}`, () =>
+    assert.rejects(runApp(main), advice));
 
 test("using a client from an earlier run fails the seed", async () => {
   let client: Client | undefined;

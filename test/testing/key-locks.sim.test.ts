@@ -86,7 +86,8 @@ test("the default seeds find a release that checks the owner and deletes in sepa
     }),
   ));
 
-test("a fenced write under a hand-made lock passes the simulation", () => simulate({ seeds: 3 }, (sim) => issueNumbers(sim, byUpdate(5), true)));
+test("a fenced write under a hand-made lock passes the simulation", () =>
+  simulate({ seeds: 3 }, (sim) => issueNumbers(sim, byUpdate(5), true)));
 
 test("sim.chaos is not extended to expire a deduplication marker that is never deleted", () =>
   simulate({ seeds: 3 }, async (sim) => {

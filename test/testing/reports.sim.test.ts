@@ -83,7 +83,10 @@ test("a report finds a key inside a transaction and in a prefix delete", async (
 test("a report explains when it finds no related steps", async () => {
   const web: Main = (client) => client.put("k", "v", { ttlSeconds: 60 });
   for (const message of ["something is wrong", "orders/7 is missing", "60 are missing"])
-    assert.match(await reportOf(message, { web }), /fails: .*\n.* throws .*\nThe error message mentions no .* related steps/);
+    assert.match(
+      await reportOf(message, { web }),
+      /fails: .*\n.* throws .*\nThe error message mentions no .* related steps/,
+    );
 });
 
 test("a report warns when its steps may be unrelated to the error", async () => {

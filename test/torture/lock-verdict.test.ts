@@ -5,7 +5,13 @@ import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { earlyExpiries, wrongHolders } from "./lock-verdict.ts";
 import type { LeaseRecord } from "./locks.ts";
 
-const lease: LeaseRecord = { key: "lock/1", ttlMs: 3000, renewedAt: 1000, isRevokeRequested: false, expiredAt: undefined };
+const lease: LeaseRecord = {
+  key: "lock/1",
+  ttlMs: 3000,
+  renewedAt: 1000,
+  isRevokeRequested: false,
+  expiredAt: undefined,
+};
 const put = (revision: number, key: string, value = "waits"): SeenEvent => ({ revision, type: "put", key, value });
 const remove = (revision: number, key: string): SeenEvent => ({ revision, type: "delete", key, value: "" });
 

@@ -122,7 +122,10 @@ test("pairViolations reports a stale linearizable read", () => {
     4,
     [10, 11],
   );
-  assert.match(found([{ ...stale, connection: "client 1" }]), /client 1: stale read at revision 4, after a response at revision 5/);
+  assert.match(
+    found([{ ...stale, connection: "client 1" }]),
+    /client 1: stale read at revision 4, after a response at revision 5/,
+  );
 });
 
 test("pairViolations reports a serializable read whose revision decreases on one connection", () => {

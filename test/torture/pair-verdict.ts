@@ -9,10 +9,12 @@ export function pairViolations(
   sent: ReadonlyMap<string, Transaction["changes"]>,
   log: readonly SeenEvent[],
 ): readonly string[] {
-  return [...torn(sent, log), ...wrongAnswers(answered, log), ...staleResponses(answered), ...decreasingRevisions(answered)].slice(
-    0,
-    10,
-  );
+  return [
+    ...torn(sent, log),
+    ...wrongAnswers(answered, log),
+    ...staleResponses(answered),
+    ...decreasingRevisions(answered),
+  ].slice(0, 10);
 }
 
 /**
@@ -95,6 +97,8 @@ function decreasingRevisions(answered: readonly Answered[]): readonly string[] {
   return answered.flatMap(({ connection, revision, operation }) => {
     const before = newest.get(connection) ?? 0;
     newest.set(connection, Math.max(before, revision));
-    return revision < before ? [`${connection}: ${operation.kind} response at revision ${revision}, after revision ${before}`] : [];
+    return revision < before
+      ? [`${connection}: ${operation.kind} response at revision ${revision}, after revision ${before}`]
+      : [];
   });
 }

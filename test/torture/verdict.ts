@@ -57,7 +57,8 @@ export function laggingWatcherViolations(
   const due = log.filter(({ revision }) => !isLost(revision));
   return [
     ...wrong.map(
-      ({ from, to }) => `a watch from revision ${from} was cancelled as compacted at ${to} (highest compaction: ${compacted})`,
+      ({ from, to }) =>
+        `a watch from revision ${from} was cancelled as compacted at ${to} (highest compaction: ${compacted})`,
     ),
     ...eventsDifferFrom(due, events),
   ].slice(0, 5);

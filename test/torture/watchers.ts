@@ -89,7 +89,8 @@ export class Watcher {
     let hasEnded = false;
     this.#heardAt = performance.now();
     const openedAt = this.#heardAt;
-    const isTime = (now: number): boolean => this.#nextPauseMs !== undefined && !this.#skipsPauses && now - openedAt > CONNECTED_MS;
+    const isTime = (now: number): boolean =>
+      this.#nextPauseMs !== undefined && !this.#skipsPauses && now - openedAt > CONNECTED_MS;
     const stream = channel.stream(WATCH_PATH, {
       onMessage: (bytes) => {
         if (hasEnded) return;

@@ -45,7 +45,9 @@ export class Workload {
     });
     this.pairs = new PairLoad({ ...common, clients: PAIR_CLIENTS, prngOf: prngOf("pair") });
     this.watchers = urls.flatMap((_, member) => [new Watcher(urls, member), new Watcher(urls, member + 1)]);
-    this.laggingWatchers = urls.map((_, member) => new Watcher(urls, member, () => pauses.integer({ from: 0, to: 4000 })));
+    this.laggingWatchers = urls.map(
+      (_, member) => new Watcher(urls, member, () => pauses.integer({ from: 0, to: 4000 })),
+    );
     const allowed = (): number => Math.min(...this.watchers.map(({ revision }) => revision));
     this.compactor = new Compactor({ ...common, prng: prngOf("compactor")(0), allowed });
   }
@@ -62,6 +64,9 @@ export class Workload {
 
   /** Stops the watchers, too. After a failed run they would keep the process alive. */
   async abort(): Promise<void> {
-    await Promise.all([this.stop(), ...[...this.watchers, ...this.laggingWatchers].map((watcher) => watcher.stopAt(0, 0))]);
+    await Promise.all([
+      this.stop(),
+      ...[...this.watchers, ...this.laggingWatchers].map((watcher) => watcher.stopAt(0, 0)),
+    ]);
   }
 }

@@ -8,7 +8,7 @@ import { TopBar } from "../shared/top-bar.tsx";
 import { Words } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
 import { demonstrationOf } from "./bugs/demonstrations.ts";
-import { saveCommandFor, planOf, save } from "./files.ts";
+import { planOf, save, saveCommandFor } from "./files.ts";
 import { KEYS, press } from "./keys.ts";
 import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";

@@ -8,7 +8,7 @@ import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
 import { useGestures } from "./gestures.ts";
 import { Detail } from "./paint/detail.ts";
 import { OperationRows } from "./paint/operations.ts";
-import { type PaintedPanel, paintTimeline, type TimelinePicture, hitTest } from "./paint/timeline.ts";
+import { hitTest, type PaintedPanel, paintTimeline, type TimelinePicture } from "./paint/timeline.ts";
 
 /** The element under the pointer. */
 export type Target =

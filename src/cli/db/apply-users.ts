@@ -26,7 +26,7 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
   if (!presentUsers.includes("root") && users.get("root")?.password === undefined && session.flags.cert === undefined)
     throw new CommandFailure(
       "root would have no password, and could be locked out permanently; " +
-"give it a passwordEnv, or connect with its --cert",
+        "give it a passwordEnv, or connect with its --cert",
     );
   for (const role of new Set(["root", ...roles.keys()]))
     if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
@@ -56,7 +56,7 @@ async function requireSignIn(session: Session, user: Login): Promise<void> {
   if (await canAuthenticate(session, user)) return;
   throw new CommandFailure(
     `${user.name} can't sign in with the new password. A user created without a password cannot be given one: ` +
-`run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
+      `run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
   );
 }
 

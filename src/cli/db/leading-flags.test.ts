@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withBooleanValues, moveGlobalFlags } from "./leading-flags.ts";
+import { moveGlobalFlags, withBooleanValues } from "./leading-flags.ts";
 
 const moved = (line: string): string => moveGlobalFlags(withBooleanValues(line.split(" "))).join(" ");
 

@@ -149,7 +149,10 @@ test("names and messages from a server can't add a line or control the terminal,
       userRendering(name, create(AuthUserGetResponseSchema, { roles: [name] })),
       rolesRendering(create(AuthRoleListResponseSchema, { roles: [name] })),
     ];
-    return [healthLine(failing), ...renderings.flatMap((rendering) => FORMATS.map((format) => text(rendering, format)))];
+    return [
+      healthLine(failing),
+      ...renderings.flatMap((rendering) => FORMATS.map((format) => text(rendering, format))),
+    ];
   };
   const lineCounts = (outputs: readonly string[]) => outputs.map((output) => output.split("\n").length);
   const outputs = outputsWith("a\nforged\r\u001b[31m\u009b\u202e");

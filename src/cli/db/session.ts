@@ -117,7 +117,7 @@ export async function inSession(given: DatabaseFlags, action: (session: Session)
     if (dataDir !== undefined && !(await hasRunningMember(dataDir)))
       throw new CommandFailure(
         `cannot reach an embedded member in ${dataDir}; start its application, ` +
-"and run this command as the same user. For keelson serve, use --endpoints",
+          "and run this command as the same user. For keelson serve, use --endpoints",
       );
     await action({
       connection,

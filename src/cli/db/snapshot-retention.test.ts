@@ -16,8 +16,16 @@ const positionsOf = (snapshots: readonly Snapshot[] | undefined) => snapshots?.m
 
 for (const [name, origins, expected] of [
   ["retention keeps a cluster's newest snapshot", ["1@9", "1@9", "1@5"], [1, 2]],
-  ["retention keeps another cluster's last snapshot, regardless of its revision", ["2@90", "2@80", "1@9", "1@5"], [1, 3]],
-  ["retention keeps the last snapshot of a cluster that was recreated with the same ID", ["1@2", "1@1", "1@9", "1@5"], [1, 3]],
+  [
+    "retention keeps another cluster's last snapshot, regardless of its revision",
+    ["2@90", "2@80", "1@9", "1@5"],
+    [1, 3],
+  ],
+  [
+    "retention keeps the last snapshot of a cluster that was recreated with the same ID",
+    ["1@2", "1@1", "1@9", "1@5"],
+    [1, 3],
+  ],
   ["retention keeps the last snapshot of an unknown cluster", ["1@2", "unknown", "unknown"], [2]],
   ["a corrupt snapshot does not supersede an intact snapshot", ["damaged", "1@9", "damaged"], [0, 2]],
 ] as const)

@@ -49,7 +49,11 @@ function isComment(rest: string, [name, ...words]: readonly Word[]): boolean {
     : key !== undefined && !(key.isAmbiguous && key.latin1.startsWith("#"));
 }
 
-function firstWord(text: string): { readonly bytes: Uint8Array; readonly rest: string; readonly isAmbiguous?: boolean } {
+function firstWord(text: string): {
+  readonly bytes: Uint8Array;
+  readonly rest: string;
+  readonly isAmbiguous?: boolean;
+} {
   if (text.startsWith('"')) {
     const quoted = unquotePrefix(text);
     if (quoted !== undefined) return quoted;

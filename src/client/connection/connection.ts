@@ -463,7 +463,8 @@ function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionO
     const needsTls = endpoints.some(({ isSecure }) => isSecure);
     return tcpNetwork(needsTls ? new TlsConnector(tls ?? {}) : undefined);
   }
-  if (tls !== undefined) throw new TypeError("the dialer and tls options are mutually exclusive: a dialer replaces TLS");
+  if (tls !== undefined)
+    throw new TypeError("the dialer and tls options are mutually exclusive: a dialer replaces TLS");
   return dialerNetwork(dialer);
 }
 

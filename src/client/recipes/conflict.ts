@@ -67,7 +67,8 @@ export class ConflictBackoff {
     else this.#exponent++;
     const timeMs = nowMs + Math.random() * limitMs;
     await within(undefined, { timeMs, signals: [signal, this.#client.connection.ended] });
-    if (signal?.aborted === true) throw new RpcError("cancelled", "the call was aborted while retrying after a write conflict");
+    if (signal?.aborted === true)
+      throw new RpcError("cancelled", "the call was aborted while retrying after a write conflict");
     this.#attemptBeganMs = performance.now();
   }
 

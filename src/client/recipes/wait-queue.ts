@@ -278,7 +278,11 @@ async function readNewest(wait: Wait, remaining: Position["remaining"]): Promise
  */
 function positionIn(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Position | undefined {
   const own = kvs.find(({ createRevision }) => createRevision === entry.revision);
-  if (own === undefined) throw new RpcError("not-found", "the lease expired or its key was deleted while waiting for the lock or leadership");
+  if (own === undefined)
+    throw new RpcError(
+      "not-found",
+      "the lease expired or its key was deleted while waiting for the lock or leadership",
+    );
   const older = kvs.filter(({ key, createRevision }) => createRevision < entry.revision && keys.endsInId(key));
   // If the entry's own key lacks its lease, then either the listing omits leases or a put has detached the lease. The
   // position is then known only if the key was never overwritten and no older key could be a contender.

@@ -36,7 +36,8 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
 function handshakeProblem(message: string, attempt: Attempt): string | undefined {
   if (/disconnected before secure TLS/.test(message)) return explainClose(attempt);
   if (/wrong version number|packet length too long/.test(message)) return "the server does not use TLS; use http://";
-  if (/alert protocol version|unsupported protocol/.test(message)) return "the server does not support TLS 1.2 or newer";
+  if (/alert protocol version|unsupported protocol/.test(message))
+    return "the server does not support TLS 1.2 or newer";
   if (/cert not for signing/.test(message))
     return "the server's certificate lacks the key usage digitalSignature; reissue it with that usage, or allow TLS 1.3";
   if (/no application protocol/.test(message)) return NOT_HTTP2;

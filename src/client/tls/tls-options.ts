@@ -65,8 +65,10 @@ export interface TlsMaterial {
 
 /** Loads and checks the certificates and the key. Throws TlsOptionsError. */
 export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
-  if (cert === undefined && key !== undefined) throw new TlsOptionsError("key", "the matching certificate is also required");
-  if (cert !== undefined && key === undefined) throw new TlsOptionsError("cert", "the matching private key is also required");
+  if (cert === undefined && key !== undefined)
+    throw new TlsOptionsError("key", "the matching certificate is also required");
+  if (cert !== undefined && key === undefined)
+    throw new TlsOptionsError("cert", "the matching private key is also required");
   const warnings: string[] = [];
   // As in etcdctl, an incomplete PEM block doesn't make the other CAs unusable.
   const skip = (problem: string): void =>

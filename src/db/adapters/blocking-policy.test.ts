@@ -25,11 +25,7 @@ test("WAL appends may block after a run of fast appends, and stop blocking after
   const policy = new BlockingPolicy();
   assert.equal(blocking(policy, Array(8).fill(0.2)), 0);
   assert.equal(blocking(policy, Array(20).fill(0.2), { from: 1000 }), 20);
-  assert.equal(
-    blocking(policy, [50, ...Array(58).fill(0.2)], { from: 2000 }),
-    1,
-    "only the slow append blocks",
-  );
+  assert.equal(blocking(policy, [50, ...Array(58).fill(0.2)], { from: 2000 }), 1, "only the slow append blocks");
   assert.equal(blocking(policy, [0.2], { from: 3000 }), 1);
 });
 

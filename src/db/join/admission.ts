@@ -117,7 +117,9 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   const isForOtherCluster = request.clusterId !== undefined && request.clusterId !== clusterId;
   if (isForOtherCluster) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
   if (request.epoch !== view.epoch)
-    return refuse("the cluster epoch has changed (--force-new-cluster or new addresses); upgrade this member if this persists");
+    return refuse(
+      "the cluster epoch has changed (--force-new-cluster or new addresses); upgrade this member if this persists",
+    );
   if (replica.role !== "leader") return refuse("it is no longer the leader");
   const { name, peerUrls, isLearner } = request;
   const members = replica.members();
@@ -125,7 +127,8 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   if (formerId !== undefined && members.some(({ id }) => id === formerId)) {
     if (isConnected(formerId))
       return refuse(`member ${hex(formerId)} is running, so this directory is a copy of its data; stop one of the two`);
-    const obstacle = health === undefined ? "it has not checked the members' health" : replacementObstacle(formerId, health);
+    const obstacle =
+      health === undefined ? "it has not checked the members' health" : replacementObstacle(formerId, health);
     if (obstacle !== undefined) return refuse(obstacle);
     return { type: "commit", command: { type: "member-remove", id: formerId, by: "cluster" } };
   }

@@ -92,7 +92,8 @@ export function replacementObstacle(id: MemberId, health: ClusterHealth): string
   if (other !== undefined) return `member ${other.toString(16)} is still catching up`;
   const healthy = healthyVoters(health).filter((voter) => voter !== id);
   if (!healthy.includes(health.leader)) return "its own data may be corrupt";
-  if (healthy.length < majorityOf(voters)) return "the other healthy members do not form a quorum; start those that are down";
+  if (healthy.length < majorityOf(voters))
+    return "the other healthy members do not form a quorum; start those that are down";
   const doesMajorityAgree = healthy.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
   return doesMajorityAgree ? undefined : "no majority of the members is known to have equal data";
 }

@@ -21,7 +21,11 @@ test("at startup, a removal overrides --force-new-cluster, which overrides a cor
   for (const initialClusterState of ["auto", "existing"] as const)
     assert.equal(standingOf({ ...unfit, forked: true }, { ...AUTO, initialClusterState }), "forked");
   assert.equal(standingOf({ ...SOUND, forked: true }, forcing), "forcing");
-  assert.equal(standingOf({ ...SOUND, forcing: true }, AUTO), "forcing", "an interrupted --force-new-cluster resumes without the flag");
+  assert.equal(
+    standingOf({ ...SOUND, forcing: true }, AUTO),
+    "forcing",
+    "an interrupted --force-new-cluster resumes without the flag",
+  );
 });
 
 test("a member counts as moved only if its peer URLs match neither its last startup nor its log", () => {

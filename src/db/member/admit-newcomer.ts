@@ -52,8 +52,7 @@ export async function admitNewcomer(
       const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: randomId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);
-      if (step.command.type === "member-remove")
-        logStep(step.command.id, "removed the former id of a joining member");
+      if (step.command.type === "member-remove") logStep(step.command.id, "removed the former id of a joining member");
       if (step.command.type === "member-add" && isFull && !request.isLearner)
         warning = `the cluster has more voters than --cluster-size ${clusterSize} once ${request.name} has caught up; stop one member, or raise that flag`;
       if (step.admits === undefined) continue; // only the last step names the admitted id

@@ -25,7 +25,10 @@ export class Note<Value> {
       const text = this.files.read(this.name);
       return text === undefined ? undefined : parseNote(text);
     } catch (error) {
-      this.log.warn({ file: this.name, error: messageOf(error) }, "cannot read a state file from the previous run; ignoring it");
+      this.log.warn(
+        { file: this.name, error: messageOf(error) },
+        "cannot read a state file from the previous run; ignoring it",
+      );
       return undefined;
     }
   }

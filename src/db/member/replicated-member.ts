@@ -375,7 +375,10 @@ export class ReplicatedMember implements Member {
   deliver(effects: Effects): void {
     const { appliedIndex } = this.replica;
     assert(appliedIndex >= this.deliveredIndex, "the applied index that clients see never decreases");
-    assert(effects.reads.length === 0 || this.watchable.store.phase !== "replaced", "no read completes while the store is being replaced");
+    assert(
+      effects.reads.length === 0 || this.watchable.store.phase !== "replaced",
+      "no read completes while the store is being replaced",
+    );
     this.deliveredIndex = appliedIndex;
     for (const outcome of effects.outcomes) this.settle(outcome);
     for (const { id } of effects.reads) this.reads.resolve(id, undefined);

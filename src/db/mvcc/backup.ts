@@ -94,7 +94,8 @@ export function timeIn(file: BoltFile): BackupTime | undefined {
   const hasCurrentDeadlines = leaseBucketOf(file) === DEADLINES_BUCKET;
   if (!hasCurrentDeadlines) return undefined;
   // A number with up to 15 digits is a safe integer.
-  if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? ""))) throw new BoltError("its timestamp is corrupt");
+  if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? "")))
+    throw new BoltError("its timestamp is corrupt");
   return { clusterMs: Number(clusterMs), wallMs: Number(wallMs) };
 }
 
@@ -111,7 +112,8 @@ export function originIn(read: ReadFile): BackupOrigin | undefined {
   if (rows.size === 0) return undefined;
   const clusterId = rows.get("clusterId") ?? "";
   const revision = rows.get("revision") ?? "";
-  if (![clusterId, revision].every((text) => /^\d+$/.test(text))) throw new BoltError("its source cluster id or revision is corrupt");
+  if (![clusterId, revision].every((text) => /^\d+$/.test(text)))
+    throw new BoltError("its source cluster id or revision is corrupt");
   return { clusterId: BigInt(clusterId), revision: Number(revision) };
 }
 

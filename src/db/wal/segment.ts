@@ -61,7 +61,8 @@ export function openSegment(
 ): OpenSegment {
   const file = segmentName(number);
   const header = readFileHeader(bytes, { file, kind: "segment", identity });
-  if (header.number !== number) throw new CorruptionError(file, `its header has the wrong segment number (${header.number})`);
+  if (header.number !== number)
+    throw new CorruptionError(file, `its header has the wrong segment number (${header.number})`);
   return { file, number, bytes, header };
 }
 

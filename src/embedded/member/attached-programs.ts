@@ -95,7 +95,10 @@ export class AttachedPrograms implements Owner {
     const { type } = request;
     if (this.#phase === "leaving") return;
     if (type === "attach") {
-      assert(this.#attached.size === 0 || this.#backlog.length === 0, "the log backlog is empty while a process is attached");
+      assert(
+        this.#attached.size === 0 || this.#backlog.length === 0,
+        "the log backlog is empty while a process is attached",
+      );
       this.#phase = "used";
       this.#attached.add(socket);
       if (request.opensSqlite !== true) this.#olderReleases.attached(socket);

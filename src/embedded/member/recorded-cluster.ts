@@ -27,8 +27,9 @@ export function compareCluster(
     if (initialClusterState === "auto") return {}; // the other members join automatically
     // Otherwise each application instance would lead a separate cluster, and all could hold the same lock at once.
     return {
-      error: `${dataDir} holds a single-member cluster; to add members, ` +
-"give all members a `secret`, and the others an empty `dir`",
+      error:
+        `${dataDir} holds a single-member cluster; to add members, ` +
+        "give all members a `secret`, and the others an empty `dir`",
     };
   }
   const namesOtherMember = initialCluster.some(

@@ -91,7 +91,7 @@ async function restore(file: string, config: ServerConfig, owner: Owner): Promis
     const furtherAdvice = rejoinsAutomatically ? "" : ", and replace this member with `db.cluster`";
     throw new ServerConfigError(
       "`restoreFrom` is refused, because a cluster restored from this backup is already running; " +
-`to get its data, remove \`restoreFrom\`${furtherAdvice}`,
+        `to get its data, remove \`restoreFrom\`${furtherAdvice}`,
     );
   }
 }

@@ -63,9 +63,15 @@ export class LockLeases {
     try {
       this.#record(path.join(run, name));
     } catch (error) {
-      warnOnce("releaseOnExit: cannot record the lock holder, so after a crash its locks remain until their TTL expires", () => `: ${messageOf(error)}`);
+      warnOnce(
+        "releaseOnExit: cannot record the lock holder, so after a crash its locks remain until their TTL expires",
+        () => `: ${messageOf(error)}`,
+      );
     }
-    assert(seriesOf(this.#nextId) === BigInt(`0x${this.#seriesHex}`), "a lock's lease ID belongs to the recorded series");
+    assert(
+      seriesOf(this.#nextId) === BigInt(`0x${this.#seriesHex}`),
+      "a lock's lease ID belongs to the recorded series",
+    );
     return this.#nextId++;
   }
 

@@ -169,7 +169,10 @@ export class SharedMember extends MemberProcess {
    */
   async #tryConnect(): Promise<Outcome | undefined> {
     if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
-    assert(this.#connection?.isOpen !== true, "only one control connection is open, because a second would keep the member running");
+    assert(
+      this.#connection?.isOpen !== true,
+      "only one control connection is open, because a second would keep the member running",
+    );
     const connection = new ControlConnection(this.dir);
     this.#connection = connection;
     const greeting = await connection.greeting;
@@ -181,7 +184,7 @@ export class SharedMember extends MemberProcess {
     if (answer === "refuse")
       return finalFailure(
         `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; ` +
-"use the same options, or first stop all processes that use this member",
+          "use the same options, or first stop all processes that use this member",
       );
     this.#rememberProgram(greeting);
     // The remaining answers, "stop" and "upgrade", ask the member to exit, so that the next attempt can replace it.
@@ -196,7 +199,7 @@ export class SharedMember extends MemberProcess {
     if (!hasSameOptions)
       console.error(
         `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` ` +
-"of the process that started it; to change them, stop all processes that use this member",
+          "of the process that started it; to change them, stop all processes that use this member",
       );
     // A member of version 0.3.0 omits this field, and needs the application's locks recorded in an older file format.
     this.readsLists = greeting.readsLists === true;

@@ -1,6 +1,12 @@
 // Merges the reports of shards, or of campaigns over adjacent seed ranges, into one report.
 import { assert } from "../../base/index.ts";
-import { type Provenance, type ReportFile, requireSameOrigin, requireEveryShard, unmergeable } from "../shards/index.ts";
+import {
+  type Provenance,
+  type ReportFile,
+  requireEveryShard,
+  requireSameOrigin,
+  unmergeable,
+} from "../shards/index.ts";
 import { type CampaignReport, originOf, reportOf } from "./report.ts";
 import { formatSeedRange, SeedSet, seedsOfShard } from "./seed-ranges.ts";
 import { addTotals } from "./tally.ts";

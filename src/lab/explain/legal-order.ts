@@ -79,6 +79,7 @@ function whyMisfit(operations: readonly TracedOperation[], misfit: TracedOperati
         courseNameOf(each) === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
     )
     .at(-1);
-  if (courseNameOf(misfit) !== "get" || newer === undefined) return say`cannot be placed between its call and its return`;
+  if (courseNameOf(misfit) !== "get" || newer === undefined)
+    return say`cannot be placed between its call and its return`;
   return say`cannot be placed: ${valueText(newer.invoked.value)} was written before`;
 }

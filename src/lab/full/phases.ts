@@ -21,7 +21,7 @@ import { REGISTERS } from "./workloads/registers.ts";
 import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
 import { holdOnFailingLink } from "./workloads/stranded.ts";
-import { tryUnauthorizedRpcs, runUnauthorizedCalls, useExpiredToken } from "./workloads/unauthorized-calls.ts";
+import { runUnauthorizedCalls, tryUnauthorizedRpcs, useExpiredToken } from "./workloads/unauthorized-calls.ts";
 import { witness } from "./workloads/watches.ts";
 import { putWideBatch } from "./workloads/wide-batch.ts";
 

@@ -6,8 +6,8 @@ import type { ReplicatedMember } from "../../db/member/index.ts";
 import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
-import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
+import { recovery } from "./recovery.ts";
 import type { JoinStage } from "./stage.ts";
 import { type Waiting, wait } from "./waiting.ts";
 
@@ -106,7 +106,8 @@ export class BadDisks {
     for (const machine of stage.machines) this.#set(machine, { ...HEALTHY, logDelayMs });
     for (const untilMs = stage.nowMs + ALL_SLOW_MS; stage.nowMs < untilMs; yield) {
       const isResigning = leader.member?.served.replica.raftStatus().transferTarget !== undefined;
-      if (isResigning || stage.leaderOf() !== leader) broken("slow disks cause no election", `${leader.name} stepped down`);
+      if (isResigning || stage.leaderOf() !== leader)
+        broken("slow disks cause no election", `${leader.name} stepped down`);
     }
     stage.counts["episodes: all disks slow"]++;
   }

@@ -2,7 +2,7 @@
 // faults that corrupt or delete these files.
 import path from "node:path";
 import type { MemberId } from "../../base/index.ts";
-import { type MemberIdentity, readProvisionalId, readIdentity } from "../../server/start/index.ts";
+import { type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
 import type { Step } from "./situations.ts";
 import type { WatchedDisk } from "./watched-disk.ts";

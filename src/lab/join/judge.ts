@@ -86,7 +86,10 @@ export class JoinJudge {
     );
     const unaware = ids.find((id) => id !== memberId && !agreeing.some((report) => report.id === id));
     if (unaware !== undefined)
-      broken("all first members agree on their ids", `${name} bootstraps with IDs that ${idText(unaware)} has not confirmed`);
+      broken(
+        "all first members agree on their ids",
+        `${name} bootstraps with IDs that ${idText(unaware)} has not confirmed`,
+      );
   }
 
   /** Checks that a machine configured for another cluster bootstraps that cluster instead of joining this one. */
@@ -143,7 +146,8 @@ export class JoinJudge {
     if (lacksIdentity) return wrong("a part of its data is lost");
     if (identity?.memberId !== memberId || cluster?.id !== clusterId) return wrong("that identity isn't on its disk");
     if (identity.isRemoved) return wrong("its disk records its removal");
-    if (identity.doubt === "damaged" || identity.doubt === "unfit") return wrong(`it needs replacement (${identity.doubt})`);
+    if (identity.doubt === "damaged" || identity.doubt === "unfit")
+      return wrong(`it needs replacement (${identity.doubt})`);
     if (identity.doubt === "moved" || identity.leavesEpoch)
       broken("a moved directory leaves its epoch", `${name} starts at a new address, in its old epoch`);
     this.requireVotersStarted(cluster);
@@ -167,7 +171,10 @@ export class JoinJudge {
   /** Checks that a member with data never reports being empty, which could make peers bootstrap a new cluster. */
   answered({ name, directory }: JoinMachine, response: Buffer): void {
     if (directory.identity?.firsts.has("a first acknowledgement") && response.includes('"isBlank":true'))
-      broken("a member with data never calls itself blank", `${name} reports no Raft state, although it has acknowledged entries`);
+      broken(
+        "a member with data never calls itself blank",
+        `${name} reports no Raft state, although it has acknowledged entries`,
+      );
   }
 
   /** Runs a join request handler, and checks that it admits no member if the quorum was already lost. */

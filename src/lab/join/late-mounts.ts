@@ -2,8 +2,8 @@
 import { idText } from "../../db/member/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
-import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
+import { recovery } from "./recovery.ts";
 import { broken, drawVictims, identityOn, idOn, noteVictims, type Scene } from "./scene.ts";
 import { expect, type Waiting, wait } from "./waiting.ts";
 

@@ -4,8 +4,8 @@ import { type Peer, sharesUrl } from "../../db/join/index.ts";
 import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
-import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
+import { recovery } from "./recovery.ts";
 import type { JoinStage } from "./stage.ts";
 
 /** The time allowed for detecting a rival cluster: reconnecting, receiving its announcement, and querying it. */
@@ -42,7 +42,11 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
       const isListed = leader?.members().some(({ peerUrls }) => peerUrls.join() === machine.peerUrls.join()) ?? true;
       if (!isListed || foreign.length > 1 || !machine.directory.isForeign) return;
       if (stage.nowMs - ledMs > RIVAL_MS_MAX)
-        throw new RuleBroken("liveness", "of two clusters, one is ready", `${machine.name} has not detected the original cluster`);
+        throw new RuleBroken(
+          "liveness",
+          "of two clusters, one is ready",
+          `${machine.name} has not detected the original cluster`,
+        );
     }
     stage.counts["members unready beside another cluster"]++;
   }

@@ -99,7 +99,10 @@ class Ending {
   }
 }
 
-function recoveryBlockerOf({ name, member }: JoinMachine, { membership, commitIndex }: ClusterHistory): string | undefined {
+function recoveryBlockerOf(
+  { name, member }: JoinMachine,
+  { membership, commitIndex }: ClusterHistory,
+): string | undefined {
   if (member === undefined) return `${name} is not a member`;
   const { memberId, replica } = member.served;
   if (!membership.voters.includes(nodeIdOf(memberId))) return `${name} is not a voter`;

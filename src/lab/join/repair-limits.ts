@@ -4,8 +4,8 @@ import { nodeIdOf } from "../../db/replica/index.ts";
 import { members } from "../../raft/index.ts";
 import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
-import { recovery } from "./recovery.ts";
 import type { JoinMachine } from "./machine.ts";
+import { recovery } from "./recovery.ts";
 import { broken, drawVictims, idOn, noteVictims, type Scene } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
 import { expect, throughout, type Waiting, wait } from "./waiting.ts";
@@ -150,5 +150,6 @@ function requireCopies({ name, directory: { files } }: JoinMachine, max: number 
     .list(DATA_DIRECTORY)
     .filter((entry) => entry.startsWith("member.") && files.exists(path.join(DATA_DIRECTORY, entry, "identity.json")));
   const isRight = max === undefined ? copies.length >= BUDGET : copies.length === Math.max(1, max);
-  if (!isRight) broken(RULE, `${name} has ${copies.length} quarantined directories, with --max-moved-aside=${max ?? -1}`);
+  if (!isRight)
+    broken(RULE, `${name} has ${copies.length} quarantined directories, with --max-moved-aside=${max ?? -1}`);
 }

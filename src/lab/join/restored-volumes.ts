@@ -68,8 +68,7 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   yield* clients.awaitWrite();
   for (const machine of forked) {
     if (machine.server?.member !== undefined) broken(RULE, `${machine.name} is still serving with a diverged log`);
-    if (idOn(machine) !== ids.get(machine))
-      broken(RULE, `${machine.name} was replaced without an operator's request`);
+    if (idOn(machine) !== ids.get(machine)) broken(RULE, `${machine.name} was replaced without an operator's request`);
   }
   if (stage.plan.isAuto) for (const machine of forked) yield* removeAndRejoin(stage, machine, clients);
 }

@@ -7,7 +7,7 @@
 //               directory.ts          probe.ts ──> watched-disk.ts ──> cluster-history.ts: Raft's invariants
 //                     └──> judge.ts <────┘
 
-import { catchUncaught, drive, runExclusively, Patches, RunTimeline, withoutStacks } from "../engine/index.ts";
+import { catchUncaught, drive, Patches, RunTimeline, runExclusively, withoutStacks } from "../engine/index.ts";
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";

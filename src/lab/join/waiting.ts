@@ -28,8 +28,7 @@ export function* expect(
 ): Waiting {
   const deadlineMs = stage.nowMs + withinMs;
   while (!isDone()) {
-    if (stage.nowMs > deadlineMs)
-      throw new RuleBroken("liveness", rule, `timed out waiting until ${expected}`);
+    if (stage.nowMs > deadlineMs) throw new RuleBroken("liveness", rule, `timed out waiting until ${expected}`);
     yield;
   }
 }

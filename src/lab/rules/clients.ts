@@ -56,8 +56,7 @@ export const CLIENT_GUARANTEES = {
       name: "fresh reads",
       did: "served a stale read",
       harm: "A client can miss its own writes.",
-      toChange:
-        "Before serving a read, confirm leadership with a majority, and apply all entries committed by then.",
+      toChange: "Before serving a read, confirm leadership with a majority, and apply all entries committed by then.",
       paper: "Raft §8",
     },
   },

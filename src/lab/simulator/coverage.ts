@@ -138,7 +138,11 @@ export const memberSituations: readonly Situation[] = /* @__PURE__ */ ofMembers(
 
 /** This is a function so that tree shaking can drop the call tables from bundles that don't use the list. */
 function ofMembers(): readonly Situation[] {
-  return [...situations.filter((situation) => !coreOnlySituations.includes(situation)), ...ofDatabase, ...callSituations()];
+  return [
+    ...situations.filter((situation) => !coreOnlySituations.includes(situation)),
+    ...ofDatabase,
+    ...callSituations(),
+  ];
 }
 
 export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number] | CallSituation;

@@ -154,11 +154,7 @@ function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void 
   const client = world.clients.find(({ isIdle }) => isIdle);
   if (client?.invoke({ kind: "put", key: PROBE_KEY, value: "x".repeat(bytes) }, leader.number) !== true) return;
   world.operations++;
-  requireStableLeader(
-    world,
-    "R21 a full link deposes no leader",
-    `the only load was a write of ${bytes} bytes`,
-  );
+  requireStableLeader(world, "R21 a full link deposes no leader", `the only load was a write of ${bytes} bytes`);
   for (const [at, link] of links.entries()) {
     const sent = bandwidth.entryBytes(link) - (before[at] ?? 0);
     if (sent <= LARGE_WRITE_SENT_MAX * bytes) continue;

@@ -56,7 +56,9 @@ export class TraceWriter {
    */
   write(event: TraceEvent): TraceEvent {
     if ((this.#events === 0) !== (event.type === "run")) {
-      throw new RangeError(`a trace must start with its only run event, but got ${event.type} as event ${this.#events + 1}`);
+      throw new RangeError(
+        `a trace must start with its only run event, but got ${event.type} as event ${this.#events + 1}`,
+      );
     }
     const at = Math.max(this.#lastAt, roundTime(event.at));
     const timed = at === event.at || event.type === "run" ? event : { ...event, at };

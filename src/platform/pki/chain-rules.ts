@@ -136,7 +136,8 @@ function wellFormedNames({ certificate: { subject, alternativeNames } }: Link): 
 
 function knownExtensions({ certificate }: Link): string | undefined {
   const { extensions } = certificate;
-  if (new Set(extensions.map(({ oid }) => oid)).size < extensions.length) return "has a duplicate extension; reissue it";
+  if (new Set(extensions.map(({ oid }) => oid)).size < extensions.length)
+    return "has a duplicate extension; reissue it";
   const unknown = extensions.find((extension) => extension.isCritical && !isUnderstood(extension, certificate));
   return unknown && `has the unsupported critical extension ${unknown.oid}; reissue it without that extension`;
 }

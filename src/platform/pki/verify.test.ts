@@ -102,7 +102,10 @@ test("verifying a chain of cross-signed CAs takes a bounded number of signature 
   const cas = Array.from({ length: 12 }, () => issueCa("ca"));
   const crossed = cas.flatMap(({ privateKey: key }) => cas.map((issuer) => issueCa("ca", { key }, issuer)));
   const checks = t.mock.method(X509Certificate.prototype, "verify");
-  assert.match(verdictOf([issueLeaf("leaf", {}, cas[0]), ...crossed], [issueCa("root")]), /does not chain to a trusted CA/);
+  assert.match(
+    verdictOf([issueLeaf("leaf", {}, cas[0]), ...crossed], [issueCa("root")]),
+    /does not chain to a trusted CA/,
+  );
   assert.equal(checks.mock.callCount(), 24);
 });
 

@@ -42,7 +42,8 @@ export class FrameReader {
     if (bytes.length - at < FRAME_HEAD_BYTES) return undefined;
     const length = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
     const type = bytes[at + 3] ?? 0;
-    if (length > DEFAULT_FRAME_BYTES_MAX) throw new ConnectionError(ERROR.frameSize, `a frame of ${length} bytes is too large`);
+    if (length > DEFAULT_FRAME_BYTES_MAX)
+      throw new ConnectionError(ERROR.frameSize, `a frame of ${length} bytes is too large`);
     if (this.expects === "settings" && type !== FRAME.settings)
       throw new ConnectionError(ERROR.protocol, "the first frame must be SETTINGS");
     const from = at + FRAME_HEAD_BYTES;

@@ -37,7 +37,11 @@ test("§3.4 a connection begins with the preface and settings", () => {
   assert.equal(greeted(PREFACE, settings()), "SETTINGS ACK");
   assert.equal(greeted(Buffer.from("GET / HTTP/1.1\r\n\r\n")), "GOAWAY PROTOCOL_ERROR");
   assert.equal(greeted(PREFACE, frame("PING", 0, new Uint8Array(8))), "GOAWAY PROTOCOL_ERROR");
-  assert.equal(greeted(PREFACE, settings(), PREFACE), "GOAWAY FRAME_SIZE_ERROR", "a second preface is not a valid frame");
+  assert.equal(
+    greeted(PREFACE, settings(), PREFACE),
+    "GOAWAY FRAME_SIZE_ERROR",
+    "a second preface is not a valid frame",
+  );
 });
 
 test("§4.1 unknown types, undefined flags and the reserved bit are ignored", () => {

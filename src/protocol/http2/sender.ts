@@ -106,7 +106,8 @@ export class Sender implements StreamPort {
    * their number.
    */
   setInitialWindow(bytes: number): void {
-    if (bytes > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, `invalid initial window size ${bytes}`);
+    if (bytes > WINDOW_BYTES_LIMIT)
+      throw new ConnectionError(ERROR.flowControl, `invalid initial window size ${bytes}`);
     if (bytes > this.initialWindow && this.blocked.size > 0) {
       this.windowsGrew = true;
       this.signal();

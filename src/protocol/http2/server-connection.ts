@@ -175,6 +175,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   }
 
   protected setting(id: number, value: number): void {
-    if (id === SETTING.enablePush && value > 1) throw new ConnectionError(ERROR.protocol, `invalid ENABLE_PUSH value ${value}`);
+    if (id === SETTING.enablePush && value > 1)
+      throw new ConnectionError(ERROR.protocol, `invalid ENABLE_PUSH value ${value}`);
   }
 }

@@ -118,9 +118,7 @@ export function issuerOf(x509: X509, authority: CertifiedKey): Issuer {
   if (!certificate.ca) throw new CertificateError("the CA's certificate is not allowed to sign certificates");
   const parsed = new x509.X509Certificate(certificate.raw);
   if (parsed.notAfter.getTime() <= Date.now()) {
-    throw new CertificateError(
-      `the CA expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`,
-    );
+    throw new CertificateError(`the CA expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`);
   }
   const keyId = parsed.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   return { name: parsed.subjectName, privateKey, keyId, notAfter: parsed.notAfter };

@@ -46,7 +46,9 @@ function requireKnown(name: string): void {
   if (isKnownName(name)) return;
   const [first = "", ...rest] = name.split(/\s+/);
   if (rest.length > 0 && isKnownName(first))
-    throw new ServerConfigError(`${quoted(`--${name}`)} was passed as a single argument; write --${first}=${rest.join(" ")}`);
+    throw new ServerConfigError(
+      `${quoted(`--${name}`)} was passed as a single argument; write --${first}=${rest.join(" ")}`,
+    );
   const meant = FLAGS_MEANT.get(name);
   const hint = didYouMean((meant === undefined ? flagsLike(name) : [meant]).map((flag) => `--${flag}`));
   throw new ServerConfigError(`there is no flag --${name}${hint} (keelson serve --help lists all)`);

@@ -187,7 +187,10 @@ test("an unknown setting is rejected with a spelling suggestion", () => {
 
 test("a stray command-line argument is rejected with advice", () => {
   assertRefused(() => load("--auto-tls", "false"), /write --auto-tls=false$/);
-  assertRefused(() => load("--name", "--data-dir", "d"), /--name is missing its value, so --data-dir was read as the value$/);
+  assertRefused(
+    () => load("--name", "--data-dir", "d"),
+    /--name is missing its value, so --data-dir was read as the value$/,
+  );
   assertRefused(() => load("\u2013name", "a"), /typographic dash/);
   assertRefused(() => load("--cors", "a,", "b"), /remove the space after the comma$/);
   assertRefused(() => load("member.yaml"), /write --config-file member.yaml$/);

@@ -13,7 +13,9 @@ export function suspiciousValues(settings: ReadonlyMap<string, Setting>, values:
 
 function warningAboutText(name: string, text: string): string | undefined {
   if (isFlagName(name) && isNumeric(name))
-    return /^0\d+$/.test(text) ? "Keelson reads this as decimal, but etcd reads it as octal; remove the zero" : undefined;
+    return /^0\d+$/.test(text)
+      ? "Keelson reads this as decimal, but etcd reads it as octal; remove the zero"
+      : undefined;
   const isPath = /-(dir|file)$|^(log-outputs|access-log)$/.test(name);
   if (!isPath && name !== "name" && name !== "initial-cluster-token") return undefined;
   const paths = isPath ? text.split(",").map((path) => path.trim()) : [];

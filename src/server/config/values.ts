@@ -16,8 +16,7 @@ export function parsed<T>(allowed: string, parse: (text: string) => T | undefine
 export const textValue = (): z.ZodType<string, string> => z.string();
 
 /** A non-empty string. */
-export const wordValue = (): z.ZodType<string, string> =>
-  parsed("a non-empty string", (text) => text || undefined);
+export const wordValue = (): z.ZodType<string, string> => parsed("a non-empty string", (text) => text || undefined);
 
 export function choiceValue<const Choices extends readonly string[]>(
   choices: Choices,

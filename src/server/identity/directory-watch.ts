@@ -8,9 +8,9 @@
 // the startup sequence, which also locks the new volume.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { readProvisionalId } from "./provisional-id.ts";
 import { readIdentity } from "./identity-file.ts";
 import { type DataLayout, isData } from "./layout.ts";
+import { readProvisionalId } from "./provisional-id.ts";
 
 /** Thrown if a volume was mounted or unmounted, or the files were changed externally. Startup must be repeated. */
 export class DirectoryChangedError extends ServerConfigError {

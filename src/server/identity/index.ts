@@ -2,7 +2,6 @@
 // reading at member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
-export { randomId64, ensureProvisionalId, deleteProvisionalId, readProvisionalId } from "./provisional-id.ts";
 export {
   backupHash,
   type ClusterOrigin,
@@ -15,14 +14,15 @@ export {
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
 export { type Doubt, MemberRecord } from "./member-record.ts";
 export { asideDirectory, moveAside } from "./move-aside.ts";
+export { deleteProvisionalId, ensureProvisionalId, randomId64, readProvisionalId } from "./provisional-id.ts";
 export {
   beginQuarantine,
-  type QuarantineCause,
   deleteQuarantined,
   expiredQuarantined,
-  movedAsideBytes,
-  type QuarantinedDirectory,
   listQuarantined,
+  movedAsideBytes,
+  type QuarantineCause,
+  type QuarantinedDirectory,
 } from "./quarantine.ts";
 export { beginReading, resetStartupCrashCount, startupCrashCount } from "./reading-mark.ts";
 export { countRepair, fitsBudget, REPAIRS_PER_DAY_MAX, recentRepairs } from "./repair-budget.ts";

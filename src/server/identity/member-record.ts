@@ -35,8 +35,12 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
     !isRelocating || relocation !== undefined,
   "a relocation requires an epoch": ({ relocation, epoch }) => relocation === undefined || epoch !== undefined,
   "--force-new-cluster requires an epoch": ({ forcing, epoch }) => !forcing || epoch !== undefined,
-  "only a member with a log can be marked as moved, diverged or needing replacement": ({ logCreated, moveId, unfit, forked }) =>
-    logCreated || (moveId ?? unfit ?? forked) === undefined,
+  "only a member with a log can be marked as moved, diverged or needing replacement": ({
+    logCreated,
+    moveId,
+    unfit,
+    forked,
+  }) => logCreated || (moveId ?? unfit ?? forked) === undefined,
 };
 
 const NO_DOUBTS = { isCopy: undefined, unfit: undefined, forked: undefined };

@@ -7,7 +7,14 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { identityText } from "./identity-file.ts";
 import { dataLayout } from "./layout.ts";
-import { beginQuarantine, type QuarantineCause, deleteQuarantined, expiredQuarantined, movedAsideBytes, listQuarantined } from "./quarantine.ts";
+import {
+  beginQuarantine,
+  deleteQuarantined,
+  expiredQuarantined,
+  listQuarantined,
+  movedAsideBytes,
+  type QuarantineCause,
+} from "./quarantine.ts";
 
 const IDENTITY = { clusterId: 7n, memberId: 1n, firstMembers: [], foundMembers: [], logCreated: true, removed: true };
 

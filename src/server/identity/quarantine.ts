@@ -41,7 +41,11 @@ export function listQuarantined(layout: Layout, files: FileSystem): readonly Qua
 }
 
 /** Creates a quarantine directory and records its cause, unless an interrupted startup has already done so. */
-export function beginQuarantine(layout: Layout, copy: QuarantinedDirectory & { readonly cause: QuarantineCause }, files: FileSystem): void {
+export function beginQuarantine(
+  layout: Layout,
+  copy: QuarantinedDirectory & { readonly cause: QuarantineCause },
+  files: FileSystem,
+): void {
   const noted = readQuarantineList(layout, files);
   if (noted.some(({ directory }) => directory === copy.directory)) return;
   const lines = [...noted, copy].map(({ directory, cause }) => `${path.basename(directory)} ${cause}\n`);
@@ -62,7 +66,10 @@ export function outlastsRepairs(layout: DataLayout, file: string): boolean {
  * always kept, because they may hold the only copy of acknowledged writes. So is the newest corrupt directory, which is
  * needed for diagnosis.
  */
-export function expiredQuarantined(copies: readonly QuarantinedDirectory[], max: number): readonly QuarantinedDirectory[] {
+export function expiredQuarantined(
+  copies: readonly QuarantinedDirectory[],
+  max: number,
+): readonly QuarantinedDirectory[] {
   const damaged = copies.find(({ cause }) => cause === "damaged");
   const perhapsDamaged = copies.find(({ cause }) => cause === "damaged" || cause === undefined);
   const unforked = copies.filter(({ cause }) => cause !== "forked");

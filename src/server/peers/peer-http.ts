@@ -4,7 +4,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Timer } from "../../base/index.ts";
-import { randomNonce, NODE_RUNTIME, type Runtime } from "../../db/adapters/peers/index.ts";
+import { NODE_RUNTIME, type Runtime, randomNonce } from "../../db/adapters/peers/index.ts";
 import { CLUSTER_VERSION, createHttpServer, ETCD_VERSION } from "../../db/api/index.ts";
 import type { Announcement, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import {

@@ -14,10 +14,10 @@ import { printable } from "../../base/index.ts";
 import {
   type Address,
   type ClusterSecret,
-  randomNonce,
   NODE_RUNTIME,
   type PeerSockets,
   type Runtime,
+  randomNonce,
 } from "../../db/adapters/peers/index.ts";
 import { HttpConnection, type HttpResponse } from "./http-connection.ts";
 

@@ -63,6 +63,9 @@ test("a member accepts a peer from its own epoch, and rejects a peer from an ear
     transport.setPeers(new Map([["1", [url]]]));
     return await eventually("the call is answered", () => log[0] ?? false);
   };
-  assert.match(await firstLineOf({ ...IDENTITY, epoch: undefined }), /rejected the connection: this is a member of cluster/);
+  assert.match(
+    await firstLineOf({ ...IDENTITY, epoch: undefined }),
+    /rejected the connection: this is a member of cluster/,
+  );
   assert.match(await firstLineOf(IDENTITY), /^connected to peer 1/);
 });

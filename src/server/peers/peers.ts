@@ -24,7 +24,7 @@ import { memberIdOf, nodeIdOf, type PeerMessage, type StateHash } from "../../db
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { isSecure } from "../config/values.ts";
-import { randomId64, type MemberIdentity } from "../identity/index.ts";
+import { type MemberIdentity, randomId64 } from "../identity/index.ts";
 import { withIpv6Listeners } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";

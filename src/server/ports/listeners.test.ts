@@ -53,7 +53,8 @@ test("listening on a Unix socket replaces a stale socket, but not a live socket 
   const listeners = await Listeners.open([endpoint], "listen-client-urls");
   listeners.accept((socket) => socket.write("hello"));
   await once(net.connect(socketFile), "data");
-  const inUse = /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is either not a socket or in use/;
+  const inUse =
+    /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is either not a socket or in use/;
   await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
   await once(net.connect(socketFile), "data");
   listeners.close();

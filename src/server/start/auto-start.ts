@@ -21,8 +21,8 @@ import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
   dataLayout,
-  ensureProvisionalId,
   deleteProvisionalId,
+  ensureProvisionalId,
   type MemberIdentity,
   MemberRecord,
   originOf,
@@ -131,7 +131,8 @@ export class AutoStart {
   /** The caller must have locked the directory, and closed the files of `former`. */
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
     // An empty directory gets a random member id, which is persisted before any peer sees it.
-    const randomId = former === undefined ? ensureProvisionalId(dataLayout(config), ports.files, ports.runtime) : undefined;
+    const randomId =
+      former === undefined ? ensureProvisionalId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
     const { record, moved } = former ?? {};
     const identity = record?.identity;

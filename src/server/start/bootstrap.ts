@@ -36,7 +36,9 @@ function ownEntry({ name, initialCluster }: StartConfig): InitialMember {
   const own = initialCluster.find((member) => member.name === name);
   if (own !== undefined) return own;
   const names = initialCluster.map((member) => member.name).join(", ");
-  throw new ServerConfigError(`--initial-cluster lists the members ${names}; add this member, whose --name is "${name}"`);
+  throw new ServerConfigError(
+    `--initial-cluster lists the members ${names}; add this member, whose --name is "${name}"`,
+  );
 }
 
 /** Checks that this member is in the initial cluster, with the URLs that it advertises. Throws ServerConfigError. */

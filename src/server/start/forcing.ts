@@ -7,7 +7,7 @@ import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { randomId64, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { type MemberIdentity, type MemberRecord, randomId64 } from "../identity/index.ts";
 import type { PeerAccess } from "../peers/index.ts";
 import { warnOfOverrides } from "./doubts.ts";
 import { askKnownPeers } from "./known-peers.ts";

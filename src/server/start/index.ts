@@ -7,8 +7,8 @@ export {
   DirectoryChangedError,
   dataLayout,
   type MemberIdentity,
-  readProvisionalId,
   readIdentity,
+  readProvisionalId,
 } from "../identity/index.ts";
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/data-files.ts";

@@ -3,7 +3,7 @@ import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { randomId64, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { type MemberIdentity, type MemberRecord, randomId64 } from "../identity/index.ts";
 
 export const MOVED_WITHOUT_AUTO =
   "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update if you have not already. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";

@@ -7,7 +7,13 @@ import { idText } from "../../db/member/index.ts";
 import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
 import { ForeignLogError } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, randomId64, startupCrashCount, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import {
+  dataLayout,
+  type MemberIdentity,
+  type MemberRecord,
+  randomId64,
+  startupCrashCount,
+} from "../identity/index.ts";
 import { areSameAddresses } from "../peers/index.ts";
 import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";

@@ -10,19 +10,19 @@ import type { StartConfig } from "../config/start-config.ts";
 import {
   asideDirectory,
   beginQuarantine,
-  type QuarantineCause,
   countRepair,
   type DataLayout,
   dataLayout,
   deleteQuarantined,
   expiredQuarantined,
   fitsBudget,
-  resetStartupCrashCount,
+  listQuarantined,
   type MemberRecord,
   moveAside,
+  type QuarantineCause,
   type QuarantinedDirectory,
-  listQuarantined,
   REPAIRS_PER_DAY_MAX,
+  resetStartupCrashCount,
 } from "../identity/index.ts";
 import type { Wait } from "./wait-reporter.ts";
 

@@ -44,7 +44,8 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
     if (identity === undefined || !identity.logCreated || identity.forked) return true;
     const neededBytes = await trim(layout, identity, resources);
     const bytes = freeBytes(layout.store);
-    if (bytes > bytesBefore) log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
+    if (bytes > bytesBefore)
+      log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
     return bytes >= neededBytes;
   } catch (error) {
     const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];

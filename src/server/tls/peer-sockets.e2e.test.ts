@@ -70,7 +70,10 @@ test("a peer whose certificate is not allowed receives the reason", async (t) =>
   const strict = await start(t, "b", [...flagsOf("b"), "--peer-cert-allowed-cn=b,c"]);
   const reason = 'remote error: tls: bad certificate: the common name "a" is not allowed';
   const url = `https://${LOCALHOST}:${strict.port}`;
-  assert.equal(await call(t, url, flagsOf("a")), `cannot connect to peer b: the peer rejected the connection: ${reason}`);
+  assert.equal(
+    await call(t, url, flagsOf("a")),
+    `cannot connect to peer b: the peer rejected the connection: ${reason}`,
+  );
 
   const ask = async (flags: readonly string[]): Promise<readonly string[]> => {
     const refusals: string[] = [];
@@ -100,7 +103,10 @@ test("with self-signed certificates, the peer secret detects a man in the middle
   t.after(() => between.close());
   const address = between.address();
   assert.ok(address !== null && typeof address === "object");
-  assert.match(await callAt(address.port), /^cannot connect to peer b: its --peer-secret-file does not match the secret/);
+  assert.match(
+    await callAt(address.port),
+    /^cannot connect to peer b: its --peer-secret-file does not match the secret/,
+  );
 });
 
 test("stalled TLS handshakes do not prevent a peer from connecting", async (t) => {

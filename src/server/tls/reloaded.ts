@@ -82,10 +82,7 @@ export class Reloaded<T> {
       if (contents instanceof Error) throw contents;
       this.#value = make(contents);
     } catch (error) {
-      log.error(
-        { error: asError(error).message },
-        "cannot use the changed files; the previous contents remain in use",
-      );
+      log.error({ error: asError(error).message }, "cannot use the changed files; the previous contents remain in use");
       return;
     }
     log.info({ files }, "reloaded changed files");

@@ -15,8 +15,8 @@ import {
 } from "../../platform/pki/index.ts";
 import type { TrustedPemWriter } from "../certificates/index.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
-import { type CertificateFile, certificateWarnings } from "./certificate-warnings.ts";
 import { CertificatePolicy } from "./certificate-policy.ts";
+import { type CertificateFile, certificateWarnings } from "./certificate-warnings.ts";
 
 /** The contents of files, by their paths. */
 export type FileContents = ReadonlyMap<string, Buffer>;

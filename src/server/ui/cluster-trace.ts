@@ -158,7 +158,14 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
   if (seen?.note.type === "state" && heardAt !== undefined) {
     const { term, leader } = seen.note;
     const role = leader === id ? "leader" : "follower";
-    events.push({ type: "state", at: Math.max(0, seen.at), replica: name, role, term, why: `as observed by ${seen.name}` });
+    events.push({
+      type: "state",
+      at: Math.max(0, seen.at),
+      replica: name,
+      role,
+      term,
+      why: `as observed by ${seen.name}`,
+    });
   }
   if (isOlder !== true) {
     const detail = heardAt === undefined ? "not running" : "it stopped responding";

@@ -13,7 +13,7 @@ import { ask, type PeerAccess } from "../peers/index.ts";
 import { processHost } from "../process-host.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";
-import { lastOf, secondsMissing, mergeActivity } from "./known-seconds.ts";
+import { lastOf, mergeActivity, secondsMissing } from "./known-seconds.ts";
 import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
 import type { ClusterStatus, ListedMember, MemberReport, Rights } from "./status.ts";

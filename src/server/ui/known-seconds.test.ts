@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lastOf, secondsMissing, mergeActivity } from "./known-seconds.ts";
+import { lastOf, mergeActivity, secondsMissing } from "./known-seconds.ts";
 import type { MemberReport } from "./status.ts";
 
 function figures(run: string, from: number, to: number): MemberReport {

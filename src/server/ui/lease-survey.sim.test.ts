@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finish, type Steps } from "../../base/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
-import { LOCKS_LISTED_MAX, describeLease, LEASES_LISTED_MAX, rankLeases, surveyLocks } from "./lease-survey.ts";
+import { describeLease, LEASES_LISTED_MAX, LOCKS_LISTED_MAX, rankLeases, surveyLocks } from "./lease-survey.ts";
 
 function put(store: Store, key: string, lease: bigint, value = ""): void {
   if (lease !== 0n && store.lease(lease) === undefined) store.apply({ type: "lease-grant", id: lease, ttlSeconds: 60 });

@@ -75,7 +75,10 @@ export class LeaseView {
     if (expiries === undefined) return null;
     const principal = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
     // A lease without an expiry is being revoked.
-    const ranking = { isShown: this.#visibilityFor(principal).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
+    const ranking = {
+      isShown: this.#visibilityFor(principal).isShown,
+      rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0,
+    };
     const { ids } = await processHost.scheduler.timeSliced(rankLeases(member.watchable.store, ranking));
     return ids.map((id) => id.toString(16));
   }

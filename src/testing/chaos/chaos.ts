@@ -9,8 +9,8 @@ import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
 import { durationText, OPERATOR, type Step } from "../calls/step.ts";
 import type { Apps } from "../process/apps.ts";
 import type { Connections } from "../process/connections.ts";
-import { type ChosenFault, FaultChooser } from "./fault-chooser.ts";
 import type { AnyKind } from "./effects.ts";
+import { type ChosenFault, FaultChooser } from "./fault-chooser.ts";
 
 export const CHAOS_KINDS: readonly AnyKind[] = [...FAULT_KINDS, "loss", "delay", "outage", "lag", "compact", "stop"];
 

@@ -226,9 +226,12 @@ function entryFile(app: string, given: string | URL): string {
   try {
     return realpathSync(file);
   } catch (cause) {
-    throw new TypeError(`the entry point of the app ${app} must be a function or an entry file, but ${file} doesn't exist`, {
-      cause,
-    });
+    throw new TypeError(
+      `the entry point of the app ${app} must be a function or an entry file, but ${file} doesn't exist`,
+      {
+        cause,
+      },
+    );
   }
 }
 

@@ -210,7 +210,10 @@ function initCodec({ receiver, args, real }: Call): unknown {
 function writeToCodec({ caller, receiver, args, block }: Call): void {
   const callback = codecCallbacks.get(receiver);
   if (callback === undefined) {
-    const work = { action: "used a zlib stream that was created before the run", remedy: "Create the stream in the app." };
+    const work = {
+      action: "used a zlib stream that was created before the run",
+      remedy: "Create the stream in the app.",
+    };
     refuseWork(caller, work, framesBelow(writeToCodec));
   }
   block(...args);

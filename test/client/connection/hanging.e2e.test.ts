@@ -167,7 +167,9 @@ test("a read is not retried at another member after half its timeout if its resp
   assert.equal(ways.cables[1].connections, 0);
 });
 
-test("a signal cancels a call that is waiting for authentication, and the call is not sent", { timeout: 30_000 }, async () => {
+test("a signal cancels a call that is waiting for authentication, and the call is not sent", {
+  timeout: 30_000,
+}, async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   cable.hold();

@@ -105,7 +105,10 @@ test("the client rejects a server certificate that has expired or is only for cl
   await using old = await start(expired, { isMutual: false });
   assert.equal(await put(`https://${old.endpoint}`, { ca }), "the server's certificate has expired; renew it");
   await using client = await start(alice, { isMutual: false });
-  assert.equal(await put(`https://${client.endpoint}`, { ca }), "the server's certificate is not valid for server authentication");
+  assert.equal(
+    await put(`https://${client.endpoint}`, { ca }),
+    "the server's certificate is not valid for server authentication",
+  );
 });
 
 test("the client explains a missing or untrusted client certificate", async () => {
@@ -177,7 +180,11 @@ for (const [name, options, message] of [
     { cert: alice.cert, key: alice.cert },
     /^tls\.key: the text has no private key in PEM format$/,
   ],
-  ["a corrupt CA certificate", { ca: ca.replace(/\nMII.{20}/, "\nMIIB") }, /^tls\.ca: the text has a damaged certificate$/],
+  [
+    "a corrupt CA certificate",
+    { ca: ca.replace(/\nMII.{20}/, "\nMIIB") },
+    /^tls\.ca: the text has a damaged certificate$/,
+  ],
 ] as const) {
   test(`the Client constructor rejects TLS options with ${name}`, () => {
     const create = (): Client => new Client({ endpoints: ["https://127.0.0.1:1"], tls: options });

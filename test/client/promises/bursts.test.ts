@@ -159,17 +159,20 @@ testOnStage("time in the queue does not use up the timeout of updates and increm
   assert.deepEqual(await errors, []);
 });
 
-testOnStage("once's completion record, lock releases, status requests and watches bypass the call queue", async (stage) => {
-  const { client } = await limitedProgram(stage);
-  slowDown(stage);
-  const job = () => ({ errors: burst(client), endedMs: stage.nowMs });
-  const result = await client.once("job", job, { ifInterrupted: "rerun" });
-  assert.ok(result.ran);
-  await client.maintenance.status();
-  for await (const _ of client.watch("job", { startRevision: 1 })) break;
-  assertTime(stage.nowMs - result.value.endedMs, 2 * WRITE_MS, 300);
-  assert.deepEqual(await result.value.errors, []);
-});
+testOnStage(
+  "once's completion record, lock releases, status requests and watches bypass the call queue",
+  async (stage) => {
+    const { client } = await limitedProgram(stage);
+    slowDown(stage);
+    const job = () => ({ errors: burst(client), endedMs: stage.nowMs });
+    const result = await client.once("job", job, { ifInterrupted: "rerun" });
+    assert.ok(result.ran);
+    await client.maintenance.status();
+    for await (const _ of client.watch("job", { startRevision: 1 })) break;
+    assertTime(stage.nowMs - result.value.endedMs, 2 * WRITE_MS, 300);
+    assert.deepEqual(await result.value.errors, []);
+  },
+);
 
 testOnStage("a once call that is cancelled in the call queue sends no cleanup request", async (stage) => {
   const program = await limitedProgram(stage);

@@ -102,17 +102,20 @@ for (const keepSeconds of [900, Number.POSITIVE_INFINITY]) {
   );
 }
 
-testOnStage("once keeps its completion record if the write's response is lost, and releases its lock", async (stage) => {
-  const program = stage.program({ requestTimeoutMs: 2000 });
-  const recovered = Promise.withResolvers<void>();
-  const job = () => recovered.resolve(outageAfterNextWrite(stage, program));
-  await assert.rejects(
-    program.client.once("job", job, { ...LONG, ifInterrupted: "rerun", signal: AbortSignal.timeout(500) }),
-  );
-  await recovered.promise;
-  assert.ok(await stage.other.getKey("job"));
-  assert.equal(await stage.other.lockHolder("job#once"), undefined);
-});
+testOnStage(
+  "once keeps its completion record if the write's response is lost, and releases its lock",
+  async (stage) => {
+    const program = stage.program({ requestTimeoutMs: 2000 });
+    const recovered = Promise.withResolvers<void>();
+    const job = () => recovered.resolve(outageAfterNextWrite(stage, program));
+    await assert.rejects(
+      program.client.once("job", job, { ...LONG, ifInterrupted: "rerun", signal: AbortSignal.timeout(500) }),
+    );
+    await recovered.promise;
+    assert.ok(await stage.other.getKey("job"));
+    assert.equal(await stage.other.lockHolder("job#once"), undefined);
+  },
+);
 
 testOnStage(
   "background retries of a lock release stop after 10 minutes",

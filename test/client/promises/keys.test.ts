@@ -71,16 +71,19 @@ describe("the options of reads and writes", () => {
     assert.deepEqual(counts, [5, 5, 3, 3, 2, 2, 1, 1]);
   });
 
-  testOnStage("ignoreValue and ignoreLease preserve the value and lease, and require an existing key", async (stage) => {
-    const { client } = stage.program();
-    for (const options of [{ ignoreValue: true }, { ignoreLease: true }])
-      await assert.rejects(client.put("k", "", options), { code: "invalid-argument" });
-    await client.put("k", "first");
-    assert.equal((await client.put("k", "", { ignoreValue: true, ttlSeconds: 50 })).prevKv, undefined);
-    assert.equal((await client.put("k", "second", { ignoreLease: true, prevKv: true })).prevKv?.text, "first");
-    assert.equal(await stage.ttlOf("k"), 50);
-    assert.deepEqual((await client.delete("k")).prevKvs, []);
-  });
+  testOnStage(
+    "ignoreValue and ignoreLease preserve the value and lease, and require an existing key",
+    async (stage) => {
+      const { client } = stage.program();
+      for (const options of [{ ignoreValue: true }, { ignoreLease: true }])
+        await assert.rejects(client.put("k", "", options), { code: "invalid-argument" });
+      await client.put("k", "first");
+      assert.equal((await client.put("k", "", { ignoreValue: true, ttlSeconds: 50 })).prevKv, undefined);
+      assert.equal((await client.put("k", "second", { ignoreLease: true, prevKv: true })).prevKv?.text, "first");
+      assert.equal(await stage.ttlOf("k"), 50);
+      assert.deepEqual((await client.delete("k")).prevKvs, []);
+    },
+  );
 
   testOnStage("each comparison of a txn reads its own field, and a missing key has no value", async (stage) => {
     const { client } = stage.program();
@@ -110,23 +113,26 @@ describe("the options of reads and writes", () => {
 for (const version of VERSIONS) {
   describe(`a key with a TTL, in cluster version ${version}`, () => {
     for (const [name, write] of Object.entries(WRITES)) {
-      testOnStage(`${name} gives each key its own rounded-up TTL, which does not carry over to the next key`, async (stage) => {
-        stage.downgrade(version);
-        const { client } = stage.program();
-        await write(client, "k/long", { ttlSeconds: 100 });
-        await write(client, "k/permanent", {});
-        await write(client, "k/short", { ttlSeconds: 2.1 });
-        await write(client, "k/without-end", { ttlSeconds: Number.POSITIVE_INFINITY });
-        assertTime(await stage.timeOf(stage.untilKeys("k/", 3)), 2850, EXPIRY_SLACK_MS);
-        await write(client, "k/short", { ttlSeconds: 30 });
-        const keys = ["long", "permanent", "short", "without-end"];
-        assert.deepEqual(await Promise.all(keys.map((key) => stage.ttlOf(`k/${key}`))), [
-          100,
-          undefined,
-          30,
-          undefined,
-        ]);
-      });
+      testOnStage(
+        `${name} gives each key its own rounded-up TTL, which does not carry over to the next key`,
+        async (stage) => {
+          stage.downgrade(version);
+          const { client } = stage.program();
+          await write(client, "k/long", { ttlSeconds: 100 });
+          await write(client, "k/permanent", {});
+          await write(client, "k/short", { ttlSeconds: 2.1 });
+          await write(client, "k/without-end", { ttlSeconds: Number.POSITIVE_INFINITY });
+          assertTime(await stage.timeOf(stage.untilKeys("k/", 3)), 2850, EXPIRY_SLACK_MS);
+          await write(client, "k/short", { ttlSeconds: 30 });
+          const keys = ["long", "permanent", "short", "without-end"];
+          assert.deepEqual(await Promise.all(keys.map((key) => stage.ttlOf(`k/${key}`))), [
+            100,
+            undefined,
+            30,
+            undefined,
+          ]);
+        },
+      );
     }
 
     testOnStage(
@@ -149,31 +155,37 @@ for (const version of VERSIONS) {
       },
     );
 
-    testOnStage("a write with a TTL whose response is lost is indeterminate, and its key keeps the TTL", async (stage) => {
-      stage.downgrade(version);
-      for (const [name, write] of Object.entries(WRITES)) {
-        const program = stage.program();
-        await write(program.client, "first", { ttlSeconds: 50 }); // the client learns what the cluster supports
-        if (version === 4) program.afterNext("LeaseGrant", () => stage.loseNextResponse(program));
-        else stage.loseNextResponse(program);
-        await assert.rejects(write(program.client, name, { ttlSeconds: 50 }), IndeterminateError, name);
-        await stage.sleep(100);
-        assert.deepEqual([(await stage.other.getKey(name))?.version, await stage.ttlOf(name)], [1, 50], name);
-      }
-    });
+    testOnStage(
+      "a write with a TTL whose response is lost is indeterminate, and its key keeps the TTL",
+      async (stage) => {
+        stage.downgrade(version);
+        for (const [name, write] of Object.entries(WRITES)) {
+          const program = stage.program();
+          await write(program.client, "first", { ttlSeconds: 50 }); // the client learns what the cluster supports
+          if (version === 4) program.afterNext("LeaseGrant", () => stage.loseNextResponse(program));
+          else stage.loseNextResponse(program);
+          await assert.rejects(write(program.client, name, { ttlSeconds: 50 }), IndeterminateError, name);
+          await stage.sleep(100);
+          assert.deepEqual([(await stage.other.getKey(name))?.version, await stage.ttlOf(name)], [1, 50], name);
+        }
+      },
+    );
 
-    testOnStage("increment with withExpiry returns the counter's expiry time, and the counter restarts after it", async (stage) => {
-      stage.downgrade(version);
-      const { client } = stage.program();
-      const endMs = Date.now() + 10_000;
-      await client.increment("n", { ttlSeconds: 10 });
-      await stage.sleep(3500);
-      const { value, expiresAt } = await client.increment("n", { by: 4, ttlSeconds: 10, withExpiry: true });
-      assert.equal(value, 5);
-      assertTime(Number(expiresAt), endMs - 100, version === 6 ? 250 : 1100);
-      await stage.untilKeys("n", 0);
-      assert.deepEqual([await client.increment("n", { ttlSeconds: 20 }), await stage.ttlOf("n")], [1, 20]);
-    });
+    testOnStage(
+      "increment with withExpiry returns the counter's expiry time, and the counter restarts after it",
+      async (stage) => {
+        stage.downgrade(version);
+        const { client } = stage.program();
+        const endMs = Date.now() + 10_000;
+        await client.increment("n", { ttlSeconds: 10 });
+        await stage.sleep(3500);
+        const { value, expiresAt } = await client.increment("n", { by: 4, ttlSeconds: 10, withExpiry: true });
+        assert.equal(value, 5);
+        assertTime(Number(expiresAt), endMs - 100, version === 6 ? 250 : 1100);
+        await stage.untilKeys("n", 0);
+        assert.deepEqual([await client.increment("n", { ttlSeconds: 20 }), await stage.ttlOf("n")], [1, 20]);
+      },
+    );
   });
 }
 
@@ -202,20 +214,23 @@ describe("a key with a TTL", () => {
     },
   );
 
-  testOnStage("the client switches to single-request TTL puts and increments within a minute of a cluster upgrade", async (stage) => {
-    const upgrade = stage.downgrade(4);
-    const program = stage.program();
-    const write = async (): Promise<string[]> => {
-      await program.client.put("k", "v", { ttlSeconds: 50 });
-      await program.client.increment("n");
-      return program.takeRequests();
-    };
-    assert.deepEqual(await write(), ["Put", "LeaseGrant", "Put", "Increment", "Range", "Txn"]);
-    assert.deepEqual(await write(), ["LeaseGrant", "Put", "Range", "Txn"]);
-    upgrade();
-    await stage.sleep(60_000);
-    assert.deepEqual(await write(), ["Put", "Increment"]);
-  });
+  testOnStage(
+    "the client switches to single-request TTL puts and increments within a minute of a cluster upgrade",
+    async (stage) => {
+      const upgrade = stage.downgrade(4);
+      const program = stage.program();
+      const write = async (): Promise<string[]> => {
+        await program.client.put("k", "v", { ttlSeconds: 50 });
+        await program.client.increment("n");
+        return program.takeRequests();
+      };
+      assert.deepEqual(await write(), ["Put", "LeaseGrant", "Put", "Increment", "Range", "Txn"]);
+      assert.deepEqual(await write(), ["LeaseGrant", "Put", "Range", "Txn"]);
+      upgrade();
+      await stage.sleep(60_000);
+      assert.deepEqual(await write(), ["Put", "Increment"]);
+    },
+  );
 
   testOnStage(
     "in an older cluster, a put whose lease grant gets no response fails on time and is not indeterminate",
@@ -237,21 +252,27 @@ describe("a key with a TTL", () => {
     },
   );
 
-  testOnStage("in an older cluster, an indeterminate put keeps its lease after a disconnect or a cancellation", async (stage) => {
-    stage.downgrade(4);
-    const program = stage.program();
-    await program.client.put("first", "v", { ttlSeconds: 50 });
-    const cancel = new AbortController();
-    for (const [key, end] of [
-      ["lost", () => program.disconnect()],
-      ["cancelled", () => cancel.abort()],
-    ] as const) {
-      program.afterNext("LeaseGrant", () => stage.onNextWrite((apply) => apply().finally(end)));
-      await assert.rejects(program.client.put(key, "v", { ttlSeconds: 50, signal: cancel.signal }), IndeterminateError);
-      await stage.sleep(1000);
-      assert.equal(await stage.ttlOf(key), 50);
-    }
-  });
+  testOnStage(
+    "in an older cluster, an indeterminate put keeps its lease after a disconnect or a cancellation",
+    async (stage) => {
+      stage.downgrade(4);
+      const program = stage.program();
+      await program.client.put("first", "v", { ttlSeconds: 50 });
+      const cancel = new AbortController();
+      for (const [key, end] of [
+        ["lost", () => program.disconnect()],
+        ["cancelled", () => cancel.abort()],
+      ] as const) {
+        program.afterNext("LeaseGrant", () => stage.onNextWrite((apply) => apply().finally(end)));
+        await assert.rejects(
+          program.client.put(key, "v", { ttlSeconds: 50, signal: cancel.signal }),
+          IndeterminateError,
+        );
+        await stage.sleep(1000);
+        assert.equal(await stage.ttlOf(key), 50);
+      }
+    },
+  );
 
   testOnStage(
     "in cluster version 5, a TTL put still takes one request after lock and once used separate grants",
@@ -273,16 +294,13 @@ describe("a key with a TTL", () => {
     assert.equal(await client.increment("n"), 2);
   });
 
-  testOnStage(
-    "aborting an increment during its lease TTL lookup makes the call indeterminate",
-    async (stage) => {
-      const program = stage.program();
-      await stage.other.put("n", "1", { lease: await stage.other.grantLease(60) });
-      program.afterNext("Increment", () => program.cutOff());
-      const counted = program.client.increment("n", { withExpiry: true, signal: AbortSignal.timeout(500) });
-      assertTime(await stage.timeOf(assert.rejects(counted, IndeterminateError)), 500, 5);
-    },
-  );
+  testOnStage("aborting an increment during its lease TTL lookup makes the call indeterminate", async (stage) => {
+    const program = stage.program();
+    await stage.other.put("n", "1", { lease: await stage.other.grantLease(60) });
+    program.afterNext("Increment", () => program.cutOff());
+    const counted = program.client.increment("n", { withExpiry: true, signal: AbortSignal.timeout(500) });
+    assertTime(await stage.timeOf(assert.rejects(counted, IndeterminateError)), 500, 5);
+  });
 });
 
 describe("update and transaction", () => {
@@ -386,16 +404,13 @@ describe("update and transaction", () => {
     },
   );
 
-  testOnStage(
-    "a slow update delays only the calls for its own key, even for keys that aren't UTF-8",
-    async (stage) => {
-      const { client } = stage.program();
-      const slow = client.update(Uint8Array.of(0xfe), () => stage.sleep(5000).then(() => "1"));
-      assertTime(await stage.timeOf(client.update(Uint8Array.of(0xff), () => "1")), 0);
-      assert.equal(await client.increment(Uint8Array.of(0xfe)), 2);
-      await slow;
-    },
-  );
+  testOnStage("a slow update delays only the calls for its own key, even for keys that aren't UTF-8", async (stage) => {
+    const { client } = stage.program();
+    const slow = client.update(Uint8Array.of(0xfe), () => stage.sleep(5000).then(() => "1"));
+    assertTime(await stage.timeOf(client.update(Uint8Array.of(0xff), () => "1")), 0);
+    assert.equal(await client.increment(Uint8Array.of(0xfe)), 2);
+    await slow;
+  });
 
   testOnStage(
     "a transaction reads its own writes, and a retry discards the writes of the first attempt",

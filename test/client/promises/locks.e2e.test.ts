@@ -77,30 +77,36 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
       },
     );
 
-    testOnStage("the lock is renewed every third of its TTL, and releasing it leaves no key or watch", async (stage) => {
-      const program = stage.program();
-      const held = await take(program.client, { ttlSeconds: 6 });
-      const successor = stage.other.lock(queue, () => stage.nowMs);
-      await stage.sleep(21_000);
-      const [askedMs = 0] = program.timesOf("Txn");
-      assert.deepEqual(gapsOf([askedMs, ...program.timesOf("LeaseKeepAlive")], 100), Array(10).fill(2000));
-      const endedMs = stage.nowMs;
-      await held.end();
-      assertTime((await successor) - endedMs, 0);
-      program.takeRequests();
-      program.disconnect(); // a watch that remained would resume
-      await stage.sleep(20_000);
-      assert.deepEqual([program.takeRequests(), held.lost.aborted], [[], false]);
-      assert.deepEqual((await stage.other.get("", { prefix: true })).kvs, []);
-    });
+    testOnStage(
+      "the lock is renewed every third of its TTL, and releasing it leaves no key or watch",
+      async (stage) => {
+        const program = stage.program();
+        const held = await take(program.client, { ttlSeconds: 6 });
+        const successor = stage.other.lock(queue, () => stage.nowMs);
+        await stage.sleep(21_000);
+        const [askedMs = 0] = program.timesOf("Txn");
+        assert.deepEqual(gapsOf([askedMs, ...program.timesOf("LeaseKeepAlive")], 100), Array(10).fill(2000));
+        const endedMs = stage.nowMs;
+        await held.end();
+        assertTime((await successor) - endedMs, 0);
+        program.takeRequests();
+        program.disconnect(); // a watch that remained would resume
+        await stage.sleep(20_000);
+        assert.deepEqual([program.takeRequests(), held.lost.aborted], [[], false]);
+        assert.deepEqual((await stage.other.get("", { prefix: true })).kvs, []);
+      },
+    );
 
-    testOnStage("closing the client reports the lock as lost immediately, and the lock expires after its TTL", async (stage) => {
-      const { client } = stage.program();
-      const lost = abortOf((await take(client, { ttlSeconds: 5 })).lost);
-      client.close();
-      assertTime(await stage.timeOf(lost), 0, 0);
-      assertTime(await stage.timeOf(stage.other.lock(queue)), 4850, EXPIRY_SLACK_MS);
-    });
+    testOnStage(
+      "closing the client reports the lock as lost immediately, and the lock expires after its TTL",
+      async (stage) => {
+        const { client } = stage.program();
+        const lost = abortOf((await take(client, { ttlSeconds: 5 })).lost);
+        client.close();
+        assertTime(await stage.timeOf(lost), 0, 0);
+        assertTime(await stage.timeOf(stage.other.lock(queue)), 4850, EXPIRY_SLACK_MS);
+      },
+    );
 
     testOnStage(
       "a partitioned holder detects the loss one TTL after its last renewal, before another client acquires",
@@ -148,8 +154,18 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
 
 describe("the TTL counts from the request, even if the response is late", () => {
   const cases = [
-    { name: "a lease's TTL counts from its grant request", method: "LeaseGrant", version: 6, take: (client: Client) => client.lease(6) },
-    { name: "a lock's TTL counts from its request", method: "Txn", version: 6, take: (client: Client) => client.lock("name", { ttlSeconds: 6 }) },
+    {
+      name: "a lease's TTL counts from its grant request",
+      method: "LeaseGrant",
+      version: 6,
+      take: (client: Client) => client.lease(6),
+    },
+    {
+      name: "a lock's TTL counts from its request",
+      method: "Txn",
+      version: 6,
+      take: (client: Client) => client.lock("name", { ttlSeconds: 6 }),
+    },
     {
       name: "in an older cluster, a lock's TTL counts from its grant request",
       method: "LeaseGrant",
@@ -244,13 +260,16 @@ describe("a lease", () => {
     assertTime(second ?? 0, 7850, EXPIRY_SLACK_MS);
   });
 
-  testOnStage("a lease reports the TTL that the cluster granted, and schedules renewals from that TTL", async (stage) => {
-    const program = stage.program();
-    const lease = await program.client.lease(1);
-    assert.deepEqual([lease.ttlSeconds, (await program.client.grantLease(1)).ttlSeconds], [2, 2]);
-    await stage.sleep(2100);
-    assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
-  });
+  testOnStage(
+    "a lease reports the TTL that the cluster granted, and schedules renewals from that TTL",
+    async (stage) => {
+      const program = stage.program();
+      const lease = await program.client.lease(1);
+      assert.deepEqual([lease.ttlSeconds, (await program.client.grantLease(1)).ttlSeconds], [2, 2]);
+      await stage.sleep(2100);
+      assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
+    },
+  );
 
   testOnStage("granting a lease with an existing ID fails, unless the first rejection is lost", async (stage) => {
     const program = stage.program();
@@ -419,37 +438,46 @@ describe("waiting for a lock", () => {
     });
   }
 
-  testOnStage("a waiter does not acquire a lock if its lease expired while the machine was suspended", async (stage) => {
-    const first = await stage.other.lock("name");
-    const waiting = stage.program().client.lock("name", { ttlSeconds: 6 });
-    await stage.untilKeys("name/", 2);
-    stage.shiftWallClock(6000);
-    await Promise.all([assert.rejects(waiting, { code: "not-found" }), first.release()]);
-  });
+  testOnStage(
+    "a waiter does not acquire a lock if its lease expired while the machine was suspended",
+    async (stage) => {
+      const first = await stage.other.lock("name");
+      const waiting = stage.program().client.lock("name", { ttlSeconds: 6 });
+      await stage.untilKeys("name/", 2);
+      stage.shiftWallClock(6000);
+      await Promise.all([assert.rejects(waiting, { code: "not-found" }), first.release()]);
+    },
+  );
 
-  testOnStage("a waiter in a queue mixed with data keys keeps waiting when a whole page of earlier waiters cancels", async (stage) => {
-    const { other } = stage;
-    await fillWithData(stage);
-    const first = await other.lock("name");
-    const cancels = [new AbortController(), new AbortController()];
-    const waitFor = (cancel?: AbortController) => void other.lock("name", { signal: cancel?.signal }).catch(() => {});
-    for (let at = 0; at < 33; at++) waitFor(cancels[0]);
-    await stage.sleep(500);
-    waitFor(cancels[1]);
-    await stage.sleep(500);
-    const last = stage.timeOf(stage.program().client.lock("name"));
-    for (const cancel of cancels) await stage.sleep(500).then(() => cancel.abort());
-    await stage.sleep(1000);
-    await first.release();
-    assertTime(await last, 2000);
-  });
+  testOnStage(
+    "a waiter in a queue mixed with data keys keeps waiting when a whole page of earlier waiters cancels",
+    async (stage) => {
+      const { other } = stage;
+      await fillWithData(stage);
+      const first = await other.lock("name");
+      const cancels = [new AbortController(), new AbortController()];
+      const waitFor = (cancel?: AbortController) => void other.lock("name", { signal: cancel?.signal }).catch(() => {});
+      for (let at = 0; at < 33; at++) waitFor(cancels[0]);
+      await stage.sleep(500);
+      waitFor(cancels[1]);
+      await stage.sleep(500);
+      const last = stage.timeOf(stage.program().client.lock("name"));
+      for (const cancel of cancels) await stage.sleep(500).then(() => cancel.abort());
+      await stage.sleep(1000);
+      await first.release();
+      assertTime(await last, 2000);
+    },
+  );
 
-  testOnStage("tryLock fails instead of waiting if an outage prevents it from reading its queue position", async (stage) => {
-    const program = stage.program();
-    await fillWithData(stage);
-    program.afterNext("Txn", () => program.cutOff());
-    assertTime(await stage.timeOf(assert.rejects(program.client.tryLock("name"), RpcError)), 10_000);
-  });
+  testOnStage(
+    "tryLock fails instead of waiting if an outage prevents it from reading its queue position",
+    async (stage) => {
+      const program = stage.program();
+      await fillWithData(stage);
+      program.afterNext("Txn", () => program.cutOff());
+      assertTime(await stage.timeOf(assert.rejects(program.client.tryLock("name"), RpcError)), 10_000);
+    },
+  );
 });
 
 describe("the requests of a lock", () => {
@@ -473,20 +501,23 @@ describe("the requests of a lock", () => {
     assertTime(await stage.timeOf(abortOf(signal)), 20);
   });
 
-  testOnStage("in an older cluster, single-request locking is probed with a backoff from 1 s to 1 minute", async (stage) => {
-    const upgrade = stage.downgrade(5);
-    const program = stage.program();
-    assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseGrant", "Txn", "LeaseRevoke"]);
-    for (const pauseMs of [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000]) {
-      await stage.sleep(pauseMs - 400);
-      assert.deepEqual(await requestsOfLock(program), ["LeaseGrant", "Txn", "LeaseRevoke"], `before ${pauseMs} ms`);
-      await stage.sleep(400);
-      assert.equal((await requestsOfLock(program)).length, 4, `after ${pauseMs} ms`);
-    }
-    upgrade();
-    await stage.sleep(60_000);
-    assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseRevoke"]);
-  });
+  testOnStage(
+    "in an older cluster, single-request locking is probed with a backoff from 1 s to 1 minute",
+    async (stage) => {
+      const upgrade = stage.downgrade(5);
+      const program = stage.program();
+      assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseGrant", "Txn", "LeaseRevoke"]);
+      for (const pauseMs of [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000]) {
+        await stage.sleep(pauseMs - 400);
+        assert.deepEqual(await requestsOfLock(program), ["LeaseGrant", "Txn", "LeaseRevoke"], `before ${pauseMs} ms`);
+        await stage.sleep(400);
+        assert.equal((await requestsOfLock(program)).length, 4, `after ${pauseMs} ms`);
+      }
+      upgrade();
+      await stage.sleep(60_000);
+      assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseRevoke"]);
+    },
+  );
 
   testOnStage(
     "a release whose response is lost is retried, and a failed release continues in the background",
@@ -550,20 +581,17 @@ describe("an election", () => {
     );
   });
 
-  testOnStage(
-    "observe ends when its signal aborts, and throws if the client is closed before that",
-    async (stage) => {
-      const { client } = stage.program();
-      const cancel = new AbortController();
-      const cancelled = collect(client.observe("name", { signal: cancel.signal }));
-      const closed = collect(client.observe("name", { signal: new AbortController().signal }));
-      await stage.sleep(500);
-      cancel.abort();
-      assert.deepEqual(await cancelled, []);
-      client.close();
-      await assert.rejects(closed, { code: "cancelled" });
-    },
-  );
+  testOnStage("observe ends when its signal aborts, and throws if the client is closed before that", async (stage) => {
+    const { client } = stage.program();
+    const cancel = new AbortController();
+    const cancelled = collect(client.observe("name", { signal: cancel.signal }));
+    const closed = collect(client.observe("name", { signal: new AbortController().signal }));
+    await stage.sleep(500);
+    cancel.abort();
+    assert.deepEqual(await cancelled, []);
+    client.close();
+    await assert.rejects(closed, { code: "cancelled" });
+  });
 
   testOnStage("an observer's first read isn't retried through an outage", async (stage) => {
     const program = stage.program();
@@ -589,15 +617,18 @@ describe("an election", () => {
     },
   );
 
-  testOnStage("client.leader finds a leader among data keys, even if leadership changes during the search", async (stage) => {
-    const program = stage.program();
-    await stage.other.put("name/0", "data");
-    const first = await stage.other.campaign("name", "first");
-    const second = stage.other.campaign("name", "second");
-    await stage.untilKeys("name/", 3);
-    program.afterNext("Range", () => program.afterNext("Range", () => first.resign().then(() => second)));
-    assert.match((await program.client.leader("name"))?.text ?? "none", /^(first|second)$/);
-  });
+  testOnStage(
+    "client.leader finds a leader among data keys, even if leadership changes during the search",
+    async (stage) => {
+      const program = stage.program();
+      await stage.other.put("name/0", "data");
+      const first = await stage.other.campaign("name", "first");
+      const second = stage.other.campaign("name", "second");
+      await stage.untilKeys("name/", 3);
+      program.afterNext("Range", () => program.afterNext("Range", () => first.resign().then(() => second)));
+      assert.match((await program.client.leader("name"))?.text ?? "none", /^(first|second)$/);
+    },
+  );
 
   testOnStage("a deposed leader can't proclaim, even if its key is put again with its lease", async (stage) => {
     const { other } = stage;

@@ -44,21 +44,24 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
       );
     }
 
-    testOnStage("once waits for an unreachable cluster, until its signal aborts or the client closes", async (stage) => {
-      const program = stage.program();
-      program.cutOff();
-      const [cancel, reason] = [new AbortController(), new Error("enough")];
-      const cancelled = assert.rejects(
-        program.client.once("k", never, { ifInterrupted, signal: cancel.signal }),
-        reason,
-      );
-      const closed = assert.rejects(program.client.once("k", never, { ifInterrupted }), { code: "cancelled" });
-      await stage.sleep(60_000);
-      cancel.abort(reason);
-      assertTime(await stage.timeOf(cancelled), 0, 0);
-      program.client.close();
-      assertTime(await stage.timeOf(closed), 0, 0);
-    });
+    testOnStage(
+      "once waits for an unreachable cluster, until its signal aborts or the client closes",
+      async (stage) => {
+        const program = stage.program();
+        program.cutOff();
+        const [cancel, reason] = [new AbortController(), new Error("enough")];
+        const cancelled = assert.rejects(
+          program.client.once("k", never, { ifInterrupted, signal: cancel.signal }),
+          reason,
+        );
+        const closed = assert.rejects(program.client.once("k", never, { ifInterrupted }), { code: "cancelled" });
+        await stage.sleep(60_000);
+        cancel.abort(reason);
+        assertTime(await stage.timeOf(cancelled), 0, 0);
+        program.client.close();
+        assertTime(await stage.timeOf(closed), 0, 0);
+      },
+    );
 
     testOnStage(
       "once keeps its key if the write's response is lost, and close() does not recreate a deleted key",
@@ -139,18 +142,21 @@ describe("once, skip", () => {
     );
   }
 
-  testOnStage("a once job's signal survives an outage and its key's expiry, but `held` becomes false on expiry", async (stage) => {
-    const program = stage.program();
-    const outlast = async ({ signal, held }: Turn): Promise<boolean[]> => {
-      program.cutOff();
-      await stage.sleep(19_000);
-      const before = await holds(stage.other, held);
-      await stage.sleep(2000);
-      return [before, await holds(stage.other, held), signal.aborted];
-    };
-    const result = await program.client.once("k", outlast, { keepSeconds: 20, ttlSeconds: 2 });
-    assert.deepEqual(result, { ran: true, value: [true, false, false] });
-  });
+  testOnStage(
+    "a once job's signal survives an outage and its key's expiry, but `held` becomes false on expiry",
+    async (stage) => {
+      const program = stage.program();
+      const outlast = async ({ signal, held }: Turn): Promise<boolean[]> => {
+        program.cutOff();
+        await stage.sleep(19_000);
+        const before = await holds(stage.other, held);
+        await stage.sleep(2000);
+        return [before, await holds(stage.other, held), signal.aborted];
+      };
+      const result = await program.client.once("k", outlast, { keepSeconds: 20, ttlSeconds: 2 });
+      assert.deepEqual(result, { ran: true, value: [true, false, false] });
+    },
+  );
 
   testOnStage("closing the client keeps the once key of a job that has started", async (stage) => {
     const { client } = stage.program();
@@ -161,15 +167,18 @@ describe("once, skip", () => {
 });
 
 describe("once, rerun", () => {
-  testOnStage("keepSeconds counts from the end of the job, and other callers wait for the job to finish", async (stage) => {
-    const options = { ...RERUN, keepSeconds: 10 };
-    const first = stage.program().client.once("k", () => stage.sleep(40_000), options);
-    await stage.sleep(1000);
-    const second = stage.other.once("k", never, options);
-    assertTime(await stage.timeOf(second), 39_000);
-    assert.deepEqual([(await first).ran, await second], [true, NOT_RUN]);
-    assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 9850, EXPIRY_SLACK_MS);
-  });
+  testOnStage(
+    "keepSeconds counts from the end of the job, and other callers wait for the job to finish",
+    async (stage) => {
+      const options = { ...RERUN, keepSeconds: 10 };
+      const first = stage.program().client.once("k", () => stage.sleep(40_000), options);
+      await stage.sleep(1000);
+      const second = stage.other.once("k", never, options);
+      assertTime(await stage.timeOf(second), 39_000);
+      assert.deepEqual([(await first).ran, await second], [true, NOT_RUN]);
+      assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 9850, EXPIRY_SLACK_MS);
+    },
+  );
 
   testOnStage(
     "a once job that finishes during an outage longer than the TTL is recorded later and not rerun",
@@ -199,12 +208,15 @@ describe("once, rerun", () => {
     },
   );
 
-  testOnStage("once does not start the job under a lock that expired while the key was being checked", async (stage) => {
-    const program = stage.program();
-    program.afterNext("Txn", () => program.afterNext("Range", () => stage.shiftWallClock(15_000)));
-    const result = await program.client.once("k", ({ signal }) => signal.aborted, RERUN);
-    assert.deepEqual(result, { ran: true, value: false });
-  });
+  testOnStage(
+    "once does not start the job under a lock that expired while the key was being checked",
+    async (stage) => {
+      const program = stage.program();
+      program.afterNext("Txn", () => program.afterNext("Range", () => stage.shiftWallClock(15_000)));
+      const result = await program.client.once("k", ({ signal }) => signal.aborted, RERUN);
+      assert.deepEqual(result, { ran: true, value: false });
+    },
+  );
 
   testOnStage(
     "after once is cancelled, recording the job and releasing the lock each take at most one timeout",
@@ -224,17 +236,20 @@ describe("once, rerun", () => {
     },
   );
 
-  testOnStage("a finished once job is not rerun if its lock is lost and writing its record is rejected", async (stage) => {
-    let runs = 0;
-    const deposed = async ({ signal }: Turn): Promise<number> => {
-      if (++runs > 1) return runs;
-      await Promise.all([abortOf(signal), stage.other.delete("k#once/", { prefix: true })]);
-      stage.onNextWrite(() => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests")));
-      return runs;
-    };
-    assert.deepEqual(await stage.program().client.once("k", deposed, RERUN), { ran: true, value: 1 });
-    assert.deepEqual(await stage.other.once("k", never, RERUN), NOT_RUN);
-  });
+  testOnStage(
+    "a finished once job is not rerun if its lock is lost and writing its record is rejected",
+    async (stage) => {
+      let runs = 0;
+      const deposed = async ({ signal }: Turn): Promise<number> => {
+        if (++runs > 1) return runs;
+        await Promise.all([abortOf(signal), stage.other.delete("k#once/", { prefix: true })]);
+        stage.onNextWrite(() => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests")));
+        return runs;
+      };
+      assert.deepEqual(await stage.program().client.once("k", deposed, RERUN), { ran: true, value: 1 });
+      assert.deepEqual(await stage.other.once("k", never, RERUN), NOT_RUN);
+    },
+  );
 });
 
 describe("elect", () => {
@@ -288,41 +303,47 @@ describe("elect", () => {
     assert.equal(await program.client.elect("name", () => program.cutOff() && "result"), "result");
   });
 
-  testOnStage("elect does not start the callback if the lock has just expired or the call was cancelled", async (stage) => {
-    const { client } = stage.program();
-    const cancel = new AbortController();
-    const lock = client.lock.bind(client);
-    const interruptions = [() => stage.shiftWallClock(15_000), () => cancel.abort(new Error("enough"))];
-    const interrupted = (name: string, options: LockOptions) => lock(name, options).finally(interruptions.shift());
-    Object.assign(client, { lock: interrupted });
-    let turns = 0;
-    await assert.rejects(
-      client.elect("name", () => turns++, { signal: cancel.signal }),
-      /enough/,
-    );
-    assert.deepEqual([turns, await client.lockHolder("name")], [0, undefined]);
-  });
+  testOnStage(
+    "elect does not start the callback if the lock has just expired or the call was cancelled",
+    async (stage) => {
+      const { client } = stage.program();
+      const cancel = new AbortController();
+      const lock = client.lock.bind(client);
+      const interruptions = [() => stage.shiftWallClock(15_000), () => cancel.abort(new Error("enough"))];
+      const interrupted = (name: string, options: LockOptions) => lock(name, options).finally(interruptions.shift());
+      Object.assign(client, { lock: interrupted });
+      let turns = 0;
+      await assert.rejects(
+        client.elect("name", () => turns++, { signal: cancel.signal }),
+        /enough/,
+      );
+      assert.deepEqual([turns, await client.lockHolder("name")], [0, undefined]);
+    },
+  );
 });
 
 describe("live", () => {
-  testOnStage("a live map sees a change between its read and its watch, and ignores keys outside its prefix", async (stage) => {
-    const program = stage.program();
-    await stage.other.put("é/a", "1");
-    program.afterNext("Range", () => stage.other.put("é/b", "2"));
-    const map = await program.client.live("é/");
-    const calls: unknown[] = [];
-    const remove = map.onChange((keys) => calls.push([keys, map.revision]));
-    for (const key of ["é0", "é", "é/a"]) await stage.other.put(key, "1");
-    await stage.sleep(500);
-    remove();
-    await stage.other.delete("é/a");
-    await stage.sleep(500);
-    assert.deepEqual(calls, [
-      [["b"], 3],
-      [["a"], 6],
-    ]);
-    assert.deepEqual([[...map], map.revision], [[["b", "2"]], 7]);
-  });
+  testOnStage(
+    "a live map sees a change between its read and its watch, and ignores keys outside its prefix",
+    async (stage) => {
+      const program = stage.program();
+      await stage.other.put("é/a", "1");
+      program.afterNext("Range", () => stage.other.put("é/b", "2"));
+      const map = await program.client.live("é/");
+      const calls: unknown[] = [];
+      const remove = map.onChange((keys) => calls.push([keys, map.revision]));
+      for (const key of ["é0", "é", "é/a"]) await stage.other.put(key, "1");
+      await stage.sleep(500);
+      remove();
+      await stage.other.delete("é/a");
+      await stage.sleep(500);
+      assert.deepEqual(calls, [
+        [["b"], 3],
+        [["a"], 6],
+      ]);
+      assert.deepEqual([[...map], map.revision], [[["b", "2"]], 7]);
+    },
+  );
 
   testOnStage("a live map keeps its content through a long outage, and then reports each revision", async (stage) => {
     const program = stage.program();
@@ -355,15 +376,18 @@ describe("live", () => {
     assert.deepEqual([map.isConnected, map.invalid.size, map.revision], [true, 0, 4]);
   });
 
-  testOnStage("live does not retry its first read through an outage, and a disposed map sends no requests", async (stage) => {
-    const program = stage.program();
-    await (await program.client.live("p/"))[Symbol.asyncDispose]();
-    program.cutOff();
-    await assert.rejects(program.client.live("p/"), { name: "RpcError" });
-    program.takeRequests();
-    await stage.sleep(30_000);
-    assert.deepEqual(program.takeRequests(), []);
-  });
+  testOnStage(
+    "live does not retry its first read through an outage, and a disposed map sends no requests",
+    async (stage) => {
+      const program = stage.program();
+      await (await program.client.live("p/"))[Symbol.asyncDispose]();
+      program.cutOff();
+      await assert.rejects(program.client.live("p/"), { name: "RpcError" });
+      program.takeRequests();
+      await stage.sleep(30_000);
+      assert.deepEqual(program.takeRequests(), []);
+    },
+  );
 
   testOnStage("a live map is disconnected while it reloads, and reports no change if no key differs", async (stage) => {
     const program = stage.program();
@@ -377,11 +401,14 @@ describe("live", () => {
     assert.deepEqual([seen, map.isConnected, map.revision], [[false], true, 3]);
   });
 
-  testOnStage("a live map listener that an earlier listener removes is not called for the same revision", async (stage) => {
-    const map = await stage.other.live("p/");
-    map.onChange(() => remove());
-    const remove = map.onChange(never);
-    await stage.other.put("p/a", "1");
-    await stage.until(() => map.has("a"));
-  });
+  testOnStage(
+    "a live map listener that an earlier listener removes is not called for the same revision",
+    async (stage) => {
+      const map = await stage.other.live("p/");
+      map.onChange(() => remove());
+      const remove = map.onChange(never);
+      await stage.other.put("p/a", "1");
+      await stage.until(() => map.has("a"));
+    },
+  );
 });

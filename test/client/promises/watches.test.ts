@@ -182,13 +182,16 @@ describe("a watcher", () => {
 });
 
 describe("client.history", () => {
-  testOnStage("history includes previous values, and ends at the revision that was current when it started", async (stage) => {
-    const program = stage.program();
-    for (const value of ["1", "2"]) await stage.other.put("k", value);
-    await stage.other.put("other", "");
-    program.afterNext("Range", () => stage.other.put("k", "later"));
-    assert.deepEqual(eventsOf(await collect(program.client.history("k"))), ["put k=1", "put k=2 after 1"]);
-  });
+  testOnStage(
+    "history includes previous values, and ends at the revision that was current when it started",
+    async (stage) => {
+      const program = stage.program();
+      for (const value of ["1", "2"]) await stage.other.put("k", value);
+      await stage.other.put("other", "");
+      program.afterNext("Range", () => stage.other.put("k", "later"));
+      assert.deepEqual(eventsOf(await collect(program.client.history("k"))), ["put k=1", "put k=2 after 1"]);
+    },
+  );
 
   testOnStage("history ends early, without an error, when its signal aborts or the client closes", async (stage) => {
     await stage.other.put("k", "1");

@@ -88,7 +88,9 @@ test("a missing lmdb binary produces a clear error, and installing lmdb fixes it
   assert.equal(await runEmbedded(project), "works\n");
 });
 
-test("loading lmdb with an outdated glibc produces a clear error", { skip: process.platform !== "linux" && "needs Linux" }, async () => {
+test("loading lmdb with an outdated glibc produces a clear error", {
+  skip: process.platform !== "linux" && "needs Linux",
+}, async () => {
   const project = createProject();
   // The binary asks for a version that doesn't exist, so the dynamic linker fails as it does on an old system.
   for (const name of globSync("node_modules/@lmdb/*/*.glibc.node", { cwd: project })) {

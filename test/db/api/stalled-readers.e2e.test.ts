@@ -92,7 +92,9 @@ async function download(t: TestContext, { address }: ServedMember, request: Requ
 }
 
 describe("large responses during a compaction", { concurrency: true }, () => {
-  test("a stalled range from grpc-go is reset with REFUSED_STREAM, so that grpc-go retries it", { timeout: 50_000 }, async (t) => {
+  test("a stalled range from grpc-go is reset with REFUSED_STREAM, so that grpc-go retries it", {
+    timeout: 50_000,
+  }, async (t) => {
     await using served = await filledMember();
     const range = await download(t, served, { transport: "gRPC", userAgent: "grpc-go/1.26.0" });
     await compactAll(served);

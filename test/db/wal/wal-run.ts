@@ -6,12 +6,12 @@ import type { CrashDisk } from "../../../src/lab/simulator/index.ts";
 import type { Snapshot } from "../../../src/raft/index.ts";
 import {
   describe,
-  randomStep,
   EMPTY_MODEL,
   type LogModel,
   lastIndexOf,
   modelAfter,
   openOn,
+  randomStep,
   snapshotAt,
 } from "./workload.ts";
 
@@ -131,7 +131,10 @@ export class WalRun {
 }
 
 /** Asserts that the recovered state contains every acknowledged write, and nothing that was never written. */
-export function checkRecovery(recovered: Recovered, { acknowledged, written, snapshots, snapshotIndex }: Expectation): void {
+export function checkRecovery(
+  recovered: Recovered,
+  { acknowledged, written, snapshots, snapshotIndex }: Expectation,
+): void {
   const { snapshot, hardState, entries } = recovered;
   const index = snapshot?.lastIncludedIndex ?? 0;
   const found = describe(recovered);

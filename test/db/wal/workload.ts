@@ -61,7 +61,9 @@ function randomBatch(model: LogModel, prng: Prng): Batch {
   // Only uncommitted entries may be overwritten, and only in a new term.
   const from = newTerm ? prng.integer({ from: past.commitIndex + 1, to: last + 1 }) : last + 1;
   const count = prng.chance(0.25) ? 0 : prng.integer({ from: 1, to: 5 });
-  const entries = Array.from({ length: count }, (_, nth) => randomEntry({ index: from + nth, term: currentTerm }, prng));
+  const entries = Array.from({ length: count }, (_, nth) =>
+    randomEntry({ index: from + nth, term: currentTerm }, prng),
+  );
   const end = count === 0 ? last : from + count - 1;
   const commitIndex = prng.integer({ from: past.commitIndex, to: end });
   const votedFor = newTerm ? prng.pick(["a", "b", "ç", ""]) || undefined : past.votedFor;

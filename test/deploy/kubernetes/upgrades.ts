@@ -83,7 +83,11 @@ export const upgrades: Scenario = async (namespace, step) => {
     await release.ready(3);
     await release.uninstall();
     await namespace.kubectl("delete", "pvc", `data-${NAME}-0`);
-    await release.assertRefuses("install", { ...NO_BACKUPS, replicas: 1 }, /would bootstrap an empty cluster.*set replicas=3/);
+    await release.assertRefuses(
+      "install",
+      { ...NO_BACKUPS, replicas: 1 },
+      /would bootstrap an empty cluster.*set replicas=3/,
+    );
     await release.apply("install", NO_BACKUPS);
     await release.ready(3);
     assert.deepEqual((await witness.verify()).slice(1), ids.slice(1));

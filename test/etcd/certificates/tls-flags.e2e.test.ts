@@ -38,7 +38,9 @@ async function start(t: TestContext, product: Product, flags: readonly string[])
   return port;
 }
 
-test("etcd and Keelson accept the same clients when given the same TLS flags", { skip: skipWithout("etcd") }, async (t) => {
+test("etcd and Keelson accept the same clients when given the same TLS flags", {
+  skip: skipWithout("etcd"),
+}, async (t) => {
   const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const { ca } = authority;
   const { certFile, keyFile } = authority.issue("member");

@@ -10,7 +10,7 @@ import { freePorts } from "../../support/cluster/ports.ts";
 import { pem, revocationList } from "../../support/pki/issuer.ts";
 import { PLAIN } from "../../support/pki/pem-styles.ts";
 import type { Offer, Pki } from "./generate.ts";
-import { type ProbeServer, isServed, serveOffer } from "./probes.ts";
+import { isServed, type ProbeServer, serveOffer } from "./probes.ts";
 
 /**
  * The role in which a certificate is offered. "server" is verified by etcdctl or our client, the others by a member.

@@ -12,7 +12,10 @@ const skip = skipWithout("kube-apiserver");
 /** Streams wait three election timeouts for a new leader. This value leaves enough time on a busy machine. */
 const ELECTION_TIMEOUT = "--election-timeout=2000";
 
-test(`kube-apiserver keeps its watches and caches across leader failures of ${product}`, { skip, timeout: 600_000 }, async () => {
+test(`kube-apiserver keeps its watches and caches across leader failures of ${product}`, {
+  skip,
+  timeout: 600_000,
+}, async () => {
   await using stack = new AsyncDisposableStack();
   const cluster = await Cluster.start({ product, size: 3, flags: [ELECTION_TIMEOUT] });
   stack.defer(() => cluster.stop());

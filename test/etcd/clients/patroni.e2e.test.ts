@@ -18,7 +18,10 @@ const skip =
   skipWithout("patroni") ||
   (programs === undefined ? "PostgreSQL not found; on Debian: apt-get install postgresql" : false);
 
-test(`Patroni survives the loss of the ${product} leader, and fails over when its primary dies`, { skip, timeout: 180_000 }, async (t) => {
+test(`Patroni survives the loss of the ${product} leader, and fails over when its primary dies`, {
+  skip,
+  timeout: 180_000,
+}, async (t) => {
   const cluster = await Cluster.start({ product, size: 3 });
   const directory = temporaryDirectory();
   chmodSync(directory, 0o755);

@@ -26,7 +26,9 @@ members 3
 deleted 3
 `;
 
-test(`python3-etcd3 can use keys, watches, leases, locks and snapshots on ${product}`, { skip: skipWithoutPython("etcd3") }, async (t) => {
+test(`python3-etcd3 can use keys, watches, leases, locks and snapshots on ${product}`, {
+  skip: skipWithoutPython("etcd3"),
+}, async (t) => {
   await using cluster = await Cluster.start({ product, size: 3 });
   const { hostname, port } = new URL(cluster.member(1).clientUrl);
   const script = path.join(import.meta.dirname, "python-client.py");

@@ -95,7 +95,10 @@ export const EXCEPTIONS: readonly Exception[] = [
  * Whether both servers rejected a transaction that contains an empty operation as invalid. If such a transaction has a
  * second defect, a server may report either one.
  */
-export function isAmbiguousValidationError(operation: Operation, answers: readonly [NormalizedResponse, NormalizedResponse]): boolean {
+export function isAmbiguousValidationError(
+  operation: Operation,
+  answers: readonly [NormalizedResponse, NormalizedResponse],
+): boolean {
   const invalid = answers.every(
     (said) => typeof said["failure"] === "string" && said["failure"].startsWith("code 3: "),
   );

@@ -25,7 +25,9 @@ test("the differential tester finds no differences between two etcd servers", { 
 
 const skipNewer = skip || (etcdVersion().startsWith("3.4.") ? false : "only etcd 3.4 carries these requests out");
 
-test("the differential tester detects the missing authorization checks of etcd 3.4.23", { skip: skipNewer }, async () => {
+test("the differential tester detects the missing authorization checks of etcd 3.4.23", {
+  skip: skipNewer,
+}, async () => {
   await withPair({ left: "etcd", right: "etcd" }, async (pair) => {
     for (const { name, why, operation, refusal } of UNCHECKED) {
       const { difference } = await runUserSequence(pair, [...BEFORE_UNCHECKED, operation]);

@@ -3,6 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AnyMessage, Message } from "../../support/wire/messages.ts";
+import { AuthOracle, expectedFor } from "./auth-oracle.ts";
 import {
   type Difference,
   isSame,
@@ -13,9 +14,8 @@ import {
   WATCH_TIMEOUT_MS,
 } from "./compare.ts";
 import { isAmbiguousValidationError } from "./exceptions.ts";
-import { expectedFor, AuthOracle } from "./auth-oracle.ts";
 import type { Call, Operation } from "./operations.ts";
-import { BY_ADMIN, ADMIN, type Side, type WatchTranscript } from "./side.ts";
+import { ADMIN, BY_ADMIN, type Side, type WatchTranscript } from "./side.ts";
 
 /** How long to wait at the end of a sequence, in case unexpected watch events are still in flight. */
 const SILENCE_MS = 50;
@@ -112,9 +112,7 @@ class UserRun {
       ...roles.map((role): Call => ({ kind: "call", rpc: "RoleGet", request: { role } })),
     ];
     for (const call of look) {
-      const [left, right] = await this.#both((side) =>
-        side.run({ ...call, ...(this.#admin && { by: this.#admin }) }),
-      );
+      const [left, right] = await this.#both((side) => side.run({ ...call, ...(this.#admin && { by: this.#admin }) }));
       const difference = this.#compare({ at, what: `at the end: ${call.rpc}`, left: expectedFor(call, left), right });
       if (difference !== undefined) return difference;
     }

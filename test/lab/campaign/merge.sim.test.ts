@@ -187,7 +187,10 @@ for (const [reports, message] of [
   ],
   [[{ ...unsharded(1, 4), interrupted: true }, unsharded(5, 9)], /unfinished: a\.json was interrupted/],
   [[A, B, { ...C, totals: unsharded(7, 8).totals }], /c\.json is damaged: its 2 runs don't match its seeds/],
-  [[A, B, on({ version: "1.0.1" })], /mixed versions: a\.json is from keelson 1\.0\.0 .* c\.json is from keelson 1\.0\.1/],
+  [
+    [A, B, on({ version: "1.0.1" })],
+    /mixed versions: a\.json is from keelson 1\.0\.0 .* c\.json is from keelson 1\.0\.1/,
+  ],
   [[A, B, on({ build: "bbbb" })], /mixed versions: .*\(build aaaa\).*\(build bbbb\)/],
   [[A, B, on({ commit: "cccc" })], /mixed versions: .*\(commit cccc, build aaaa\)/],
   [[A, B, on({ node: "v26.0.0" })], /mixed versions: .*Node v26/],
@@ -217,10 +220,7 @@ for (const [reports, message] of [
     [third(1, { ...PLAN, job: CONFIGS }), third(2, { ...PLAN, job: EDITED })],
     /mixed settings: the digest of config simple-2/,
   ],
-  [
-    [unsharded(1, 2, CONFIGS), unsharded(3, 4, CONFIGS)],
-    /a\.json lacks the per-run results/,
-  ],
+  [[unsharded(1, 2, CONFIGS), unsharded(3, 4, CONFIGS)], /a\.json lacks the per-run results/],
 ] as const) {
   test(`merge rejects reports with the error: ${message.source.replaceAll("\\", "")}`, () => {
     assert.throws(() => merged(reports), { name: "ReportError", message });

@@ -339,7 +339,10 @@ test("malformed histories are reported with a line number", () => {
     ['# run 7\n{"process":0}', /^1: "# run 7" is neither JSON nor EDN/],
     ["; made by hand\nrun 7\n{:process 0}", /^2: "run 7" is neither JSON nor EDN/],
     [log("0 :ok :read nil"), /^1: process 0 completes read without invoking it/],
-    [log("0 :invoke :read nil", "0 :invoke :read nil"), /^2: process 0 invokes read while its read from line 1 is still pending/],
+    [
+      log("0 :invoke :read nil", "0 :invoke :read nil"),
+      /^2: process 0 invokes read while its read from line 1 is still pending/,
+    ],
     [log("0 :invoke :read nil", "0 :ok :write 1"), /^2: process 0 completes write, but invoked read in line 1/],
     [log("0 :invoke :frobnicate nil"), /^1: operation "frobnicate" is unknown/],
     [log("0 :invoke :read nil", "0 :done :read 1"), /^2: :done is not an event type/],

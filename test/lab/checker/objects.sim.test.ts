@@ -45,7 +45,8 @@ function compareCounters(...deltas: readonly number[]): void {
 
 test("the counter model agrees with the brute-force checker for increments", () => compareCounters(0, 1, 2));
 
-test("the counter model agrees with the brute-force checker for increments and decrements", () => compareCounters(1, 2, -1));
+test("the counter model agrees with the brute-force checker for increments and decrements", () =>
+  compareCounters(1, 2, -1));
 
 function compareSets(...kinds: readonly ("add" | "remove" | "contains")[]): void {
   const element = fc.constantFrom(1, 2, 3);

@@ -77,10 +77,7 @@ test("concatenated histories are rejected if their order cannot be determined", 
       `{:process 0 :time 5 :type :invoke :f :write :value ${value}}`,
       `{:process 0 :time 9 :type :ok :f :write :value ${value}}`,
     );
-  assert.match(
-    verdict(run(1) + run(2)),
-    /^3: process 0 goes back in time after line 1; check each run separately/,
-  );
+  assert.match(verdict(run(1) + run(2)), /^3: process 0 goes back in time after line 1; check each run separately/);
   const trace = '{"type":"run","at":0,"format":"keelson-trace","version":1,"replicas":[],"clients":[]}\n';
   assert.match(verdict(trace + trace), /^2: a second run line/);
 });

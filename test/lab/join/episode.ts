@@ -1,9 +1,9 @@
 // Scripted tests on the hosts of the system `join`, in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { drive, runExclusively, RunTimeline } from "../../../src/lab/engine/index.ts";
-import { recovery } from "../../../src/lab/join/recovery.ts";
+import { drive, RunTimeline, runExclusively } from "../../../src/lab/engine/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
+import { recovery } from "../../../src/lab/join/recovery.ts";
 import { JoinStage } from "../../../src/lab/join/stage.ts";
 import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";

@@ -30,15 +30,19 @@ function play(lastEpisode: EpisodeKind, ...situations: readonly JoinSituation[])
 test("join simulation: divergence is detected when the newest restored volume starts last", () =>
   play("restored volumes, the newest last", "members that fork", "waits: forked"));
 test("join simulation: all restored volumes start together", () => play("restored volumes, all together"));
-test("join simulation: data volumes are mounted after their members start", () => play("late volumes", "volumes mounted under a waiting member"));
+test("join simulation: data volumes are mounted after their members start", () =>
+  play("late volumes", "volumes mounted under a waiting member"));
 test("join simulation: members wait for WAL disks that are mounted late", () => play("late log disks", "waits: mount"));
 test("join simulation: a member is replaced if its WAL disk is mounted after the timeout", () =>
   play("a log disk later than the wait", "starts: replacement of damaged or moved data"));
 test("join simulation: corrupt members wait once the repair budget is exhausted", () =>
   play("damage beyond the budget", "waits: budget", "corrupt members that leave and wait"));
-test("join simulation: a repair waits if there is not enough disk space", () => play("no room for a repair", "waits: no-room"));
-test("join simulation: members fail to start with a faulty release", () => play("a faulty release", "starts: failed by a faulty release"));
-test("join simulation: removed machines that return wait instead of joining", () => play("removed machines return", "waits: surplus"));
+test("join simulation: a repair waits if there is not enough disk space", () =>
+  play("no room for a repair", "waits: no-room"));
+test("join simulation: members fail to start with a faulty release", () =>
+  play("a faulty release", "starts: failed by a faulty release"));
+test("join simulation: removed machines that return wait instead of joining", () =>
+  play("removed machines return", "waits: surplus"));
 
 test("join simulation: divergence is detected without automatic membership", () =>
   reach(["members that fork"], { isAuto: false, lastEpisode: "restored volumes, the newest last" }));

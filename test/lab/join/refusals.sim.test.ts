@@ -2,8 +2,8 @@
 // "exclusion", a case that needs manual intervention.
 import assert from "node:assert/strict";
 import { DATA_LAYOUT, flipBit } from "../../../src/lab/engine/index.ts";
-import { recovery } from "../../../src/lab/join/recovery.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
+import { recovery } from "../../../src/lab/join/recovery.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
 import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
 import { ServerConfigError } from "../../../src/server/start/index.ts";

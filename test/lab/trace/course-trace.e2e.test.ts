@@ -47,7 +47,11 @@ test("state lines printed by a replica go to the trace, and not to its log", asy
   assert.equal(killed?.status, "dead");
 
   const told = events.filter((event) => event.type === "state");
-  assert.equal(told.filter(({ replica }) => replica === "0002").length, 1, "no state is inferred for a replica that reports it");
+  assert.equal(
+    told.filter(({ replica }) => replica === "0002").length,
+    1,
+    "no state is inferred for a replica that reports it",
+  );
   const remarks = events.flatMap((event) =>
     event.type === "annotation" && event.topic === "trace" ? [event.text] : [],
   );

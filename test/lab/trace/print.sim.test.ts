@@ -162,7 +162,11 @@ for (const [what, text, message] of [
   ["an empty file", "", ":1: not a trace: it is empty"],
   ["JSON that is not a trace", '{"a":1}\n', ':1: field "type" is missing or not a string'],
   ["a missing run line", '{"type":"heal","at":1}\n', ":1: not a trace: its first line must be the run line"],
-  ["an unknown version", `${JSON.stringify({ ...RUN, version: 9 })}\n`, ":1: version 9 is not readable, expected 0 or 1"],
+  [
+    "an unknown version",
+    `${JSON.stringify({ ...RUN, version: 9 })}\n`,
+    ":1: version 9 is not readable, expected 0 or 1",
+  ],
   ["a truncated inner line", `${JSON.stringify(RUN)}\n{"type":\n{"type":"heal","at":1}\n`, ":2: not JSON"],
   [
     "a missing field",

@@ -30,17 +30,11 @@ export const fastPathBugs: readonly PlantedBug[] = [
     replace:
       "if (isConfirmedBy(raft, read.from)) return answerRead(raft, { ...read, readIndex: stateMachine.commitIndex });",
   }),
-  bug(
-    "members",
-    704,
-    "round-confirms-later-rounds",
-    "the response to one ReadIndex round also confirms later rounds",
-    {
-      file: "src/db/replica/reads.ts",
-      find: "if (id > newest) return;",
-      replace: "",
-    },
-  ),
+  bug("members", 704, "round-confirms-later-rounds", "the response to one ReadIndex round also confirms later rounds", {
+    file: "src/db/replica/reads.ts",
+    find: "if (id > newest) return;",
+    replace: "",
+  }),
   bug(
     "full",
     720,

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";
-import { accepted, append, successResponse, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
+import { accepted, append, log, one, only, pastOf, preVote, requestVote, successResponse } from "./messages.ts";
 import { elect, leader, type Setup, settle, TestReplica } from "./test-replica.ts";
 
 // Followers ignore vote requests for (10 - 1) * 100 ms after a heartbeat. Allowing for 10% clock drift leaves 810 ms.

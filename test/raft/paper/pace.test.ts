@@ -40,11 +40,7 @@ test("a single Ready contains as many AppendEntries as the in-flight window allo
   );
   const few = leader({ entriesPerMessageMax: 1, inflightMessagesMax: 3 });
   for (const text of ["x", "y"]) few.node.propose(bytes(text), few.now);
-  assert.equal(
-    few.node.ready().messages.filter(({ to }) => to === "B").length,
-    2,
-    "the last entry is sent too",
-  );
+  assert.equal(few.node.ready().messages.filter(({ to }) => to === "B").length, 2, "the last entry is sent too");
 });
 
 test("a leader close to losing its quorum sends extra heartbeats only to the unresponsive peers", () => {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../../src/raft/index.ts";
-import { accepted, append, successResponse, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
+import { accepted, append, log, one, only, pastOf, refused, requestVote, successResponse } from "./messages.ts";
 import { elect, leader, settle, TestReplica } from "./test-replica.ts";
 
 test("§8 a leader starts its term with a no-op entry, to establish the commit index", () => {

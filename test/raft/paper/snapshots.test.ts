@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type InstallSnapshot, type Message, membershipOf } from "../../../src/raft/index.ts";
-import { accepted, append, bytes, successResponse, log, one, only, pastOf, refused, requestVote } from "./messages.ts";
+import { accepted, append, bytes, log, one, only, pastOf, refused, requestVote, successResponse } from "./messages.ts";
 import { elect, leader, type Setup, settle, TestReplica } from "./test-replica.ts";
 
 const STATE = bytes("state of the machine");

@@ -81,15 +81,18 @@ for (const tokenKind of ["simple", "jwt"] as const)
     using byToken = new Connections(await rootByToken(cluster), portsOf(member));
     using byCertificate = new Connections(ROOT_BY_CERTIFICATE, portsOf(member));
 
-    await t.test("root's reads return the marked data over every transport, but never a signing key or password", async () => {
-      for (const connections of [byToken, byCertificate]) {
-        const reads = calls.filter((call) => !call.expectation.changes && isPermitted(connections.caller, call));
-        const results = await Promise.all(await sendAll(reads, connections, cluster.secrets));
-        assert.deepEqual(summary(results, { member, prove: async () => {} }), []);
-        for (const result of results) if (isAnswered(result.call)) assertServed(result);
-        t.diagnostic(`${connections.caller.name}: ${counts(results)}`);
-      }
-    });
+    await t.test(
+      "root's reads return the marked data over every transport, but never a signing key or password",
+      async () => {
+        for (const connections of [byToken, byCertificate]) {
+          const reads = calls.filter((call) => !call.expectation.changes && isPermitted(connections.caller, call));
+          const results = await Promise.all(await sendAll(reads, connections, cluster.secrets));
+          assert.deepEqual(summary(results, { member, prove: async () => {} }), []);
+          for (const result of results) if (isAnswered(result.call)) assertServed(result);
+          t.diagnostic(`${connections.caller.name}: ${counts(results)}`);
+        }
+      },
+    );
 
     const change = async (call: Call, connections: Connections): Promise<void> => {
       const before = await cluster.admin.clusterState();

@@ -95,7 +95,8 @@ async function useSecrets({ clientUrl }: MemberProcess): Promise<readonly string
   assert.ok((await call("Put", { key: PUBLIC_KEY_NAME, value: MARK })).ok);
   const compare = [{ key: PUBLIC_KEY_NAME, target: 3, value: MARK }];
   await call("Txn", { compare, success: [{ request_put: { key: PUBLIC_KEY_NAME, value: MARK, prev_kv: true } }] });
-  for (const token of [tokens[0], `${tokens[0]}${MARK}`, MARK]) await call("Put", { key: PUBLIC_KEY_NAME, value: MARK }, token);
+  for (const token of [tokens[0], `${tokens[0]}${MARK}`, MARK])
+    await call("Put", { key: PUBLIC_KEY_NAME, value: MARK }, token);
   await call("Put", { key: PUBLIC_KEY_NAME, value: MARK.repeat(200_000) });
   await call("Put", { value: MARK, lease: 7 });
   await sendBroken(channel, clientUrl, tokens);

@@ -14,7 +14,10 @@ describe("--initial-cluster-state=auto", { concurrency: 2 }, () => {
     for (const member of [m1, m2]) member.start();
     await m1.logs(/no response from peers that may have data/);
     await eventually("m1 waits only for m3", async () =>
-      assert.match(await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(), /no cluster yet, and is waiting for m3/),
+      assert.match(
+        await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(),
+        /no cluster yet, and is waiting for m3/,
+      ),
     );
     assert.equal(existsSync(path.join(m1.dataDir, "member/identity.json")), false);
     m3.start();

@@ -36,17 +36,21 @@ function neededMib({ status, log }: { readonly status: unknown; readonly log: st
 }
 
 for (const flag of ["-v", "-d"]) {
-  test(`under a low ulimit ${flag}, a member reports the limit that it needs, and runs with that limit`, onLinux, async (t) => {
-    const { start, connect } = await limited(t);
-    const mib = neededMib(await start(`ulimit ${flag} 100000`));
-    const { status, log } = await start(`ulimit ${flag} ${mib * 1024}`);
-    assert.equal(status, "serving", log);
-    await using client = connect();
-    await client.put("a", "1");
-    await client.maintenance.defragment(); // maps a second file
-    await Promise.all(["a", "b", "c", "d"].map((name) => client.auth.addUser(name, { password: "secret" }))); // starts threads
-    assert.equal((await client.getKey("a"))?.version, 1);
-  });
+  test(
+    `under a low ulimit ${flag}, a member reports the limit that it needs, and runs with that limit`,
+    onLinux,
+    async (t) => {
+      const { start, connect } = await limited(t);
+      const mib = neededMib(await start(`ulimit ${flag} 100000`));
+      const { status, log } = await start(`ulimit ${flag} ${mib * 1024}`);
+      assert.equal(status, "serving", log);
+      await using client = connect();
+      await client.put("a", "1");
+      await client.maintenance.defragment(); // maps a second file
+      await Promise.all(["a", "b", "c", "d"].map((name) => client.auth.addUser(name, { password: "secret" }))); // starts threads
+      assert.equal((await client.getKey("a"))?.version, 1);
+    },
+  );
 }
 
 test(

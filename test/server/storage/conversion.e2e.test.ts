@@ -141,7 +141,9 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     assert.deepEqual(await hashOf(member), hash);
   });
 
-  test("a member keeps serving from lmdb until the disk has space for the conversion", { skip: withoutNamespaces }, () => {
+  test("a member keeps serving from lmdb until the disk has space for the conversion", {
+    skip: withoutNamespaces,
+  }, () => {
     const program = `
       import assert from "node:assert/strict";
       import fs from "node:fs";

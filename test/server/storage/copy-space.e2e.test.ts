@@ -62,7 +62,9 @@ test("defragmentation, backups and a restore report the space that they need, an
   );
 });
 
-test("a migration that runs out of disk space leaves etcd's directory unchanged", { skip: skip || skipWithout("etcd") }, () => {
+test("a migration that runs out of disk space leaves etcd's directory unchanged", {
+  skip: skip || skipWithout("etcd"),
+}, () => {
   onVolume(
     200,
     `

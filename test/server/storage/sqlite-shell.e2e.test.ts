@@ -34,7 +34,9 @@ test("the sqlite3 shell is locked out after startup, a backup, a defragmentation
   await assertLockedOut();
 });
 
-test("the sqlite3 shell does not harm a read-only member on a full disk", { skip: skip || withoutVolumes }, async () => {
+test("the sqlite3 shell does not harm a read-only member on a full disk", {
+  skip: skip || withoutVolumes,
+}, async () => {
   await using volume = await PrivateVolume.create(128);
   const flags = ["--auto-compaction-under-pressure", "--snapshot-count=10", "--wal-dir", temporaryDirectory()];
   await using member = await CheckedMember.start({ volume, flags });

@@ -97,8 +97,10 @@ export class Program {
     try {
       const { header, kvs } = await this.#client.get(`${OWN}${this.#number}`);
       counts.reads++;
-      if (header.revision < newest) onViolation(`${this.doing} returned stale revision ${header.revision} (expected ${newest} or later)`);
-      if ((kvs[0]?.modRevision ?? 0) < this.#ownRevision) onViolation(`${this.doing} missed its own write at revision ${this.#ownRevision}`);
+      if (header.revision < newest)
+        onViolation(`${this.doing} returned stale revision ${header.revision} (expected ${newest} or later)`);
+      if ((kvs[0]?.modRevision ?? 0) < this.#ownRevision)
+        onViolation(`${this.doing} missed its own write at revision ${this.#ownRevision}`);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       counts.failedReads++;

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../src/base/index.ts";
 import { hubJob } from "../network/hub-job.ts";
 import { EVENTS, FULL_QUOTA, type YearEvent } from "./events.ts";
-import { quarantinedBytes, inMib, type Level, levelViolations, measure, trendOf } from "./levels.ts";
+import { inMib, type Level, levelViolations, measure, quarantinedBytes, trendOf } from "./levels.ts";
 import { Site } from "./site.ts";
 import { VALUE_BYTES } from "./writers.ts";
 

@@ -2,7 +2,7 @@
 // what will work.
 import type { KeySpan, Rights } from "../../../src/server/ui/status.ts";
 import { type Bytes, endOf } from "../bytes.ts";
-import type { KeyValue, MemberCalls, RangeResult, RangeQuery } from "../member-calls.ts";
+import type { KeyValue, MemberCalls, RangeQuery, RangeResult } from "../member-calls.ts";
 
 export type KeyReader = Pick<MemberCalls, "range">;
 

@@ -7,7 +7,7 @@ import { font, hatch } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
 import { ago, count, counted, duration, short } from "../numbers.ts";
-import { lanesOf, type LeaderGap, leaderGapsOf } from "./lanes.ts";
+import { type LeaderGap, lanesOf, leaderGapsOf } from "./lanes.ts";
 
 /** The available time windows and their bin counts. Shorter windows let a recently started cluster fill the chart. */
 const WINDOWS = [
@@ -124,7 +124,9 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   const taken: Taken[] = [];
   // Paint the most recent gap first, so that its label takes priority if labels overlap.
   for (const pause of pauses.toReversed())
-    taken.push(...paintLeaderGap(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
+    taken.push(
+      ...paintLeaderGap(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }),
+    );
   const write = (
     text: string,
     x: number,

@@ -75,7 +75,10 @@ function Run({
     // At the end of one run, the other one is shown at its end, too.
     const isAtEnd = isScripted && playground.at >= endOf(shown, hasBug);
     playground.isPlaying = false;
-    playground.open(isOn ? { ...planWithoutBug, bug: shown.bug } : planWithoutBug, isAtEnd ? endOf(shown, isOn) : playground.at);
+    playground.open(
+      isOn ? { ...planWithoutBug, bug: shown.bug } : planWithoutBug,
+      isAtEnd ? endOf(shown, isOn) : playground.at,
+    );
   };
   return (
     <section class="break" aria-label="Break it">

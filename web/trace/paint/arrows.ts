@@ -63,7 +63,10 @@ export interface ArrowPath {
 /**
  * An arrow's path, from the edge of the sender's bar or line to the receiver's. Undefined if an end isn't on the page.
  */
-export function arrowPathOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows">, row: number): ArrowPath | undefined {
+export function arrowPathOf(
+  { recording, layout, clientY }: Omit<ArrowsPicture, "rows">,
+  row: number,
+): ArrowPath | undefined {
   const { messages, replicas, endMs } = recording;
   const { scale, barHeight, members = replicas } = layout;
   const [from = 0, to = 0] = [messages.from.values[row], messages.to.values[row]];

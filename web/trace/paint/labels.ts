@@ -2,7 +2,7 @@
 import type { Palette } from "../../shared/term-colour.ts";
 import { type Box, font } from "../../shared/timeline/shapes.ts";
 import { labelOf } from "../event-line.ts";
-import { type ArrowsPicture, type ArrowPath, arrowPathOf } from "./arrows.ts";
+import { type ArrowPath, type ArrowsPicture, arrowPathOf } from "./arrows.ts";
 
 const HEIGHT = 14;
 /** The copies of a broadcast that start within this many px share one label. */
@@ -37,7 +37,9 @@ export function paintLabels(
     if (taken.some(isCopy)) continue;
     const highlight = highlights.get(row);
     context.font = font({ size: 12, weight: highlight === undefined ? 400 : 600 });
-    const box = labelPositions(way, context.measureText(text).width, way.from >= recording.replicas.length).find(isFree);
+    const box = labelPositions(way, context.measureText(text).width, way.from >= recording.replicas.length).find(
+      isFree,
+    );
     if (box === undefined) continue;
     taken.push({ ...box, text, way });
     const ink = highlight === undefined ? palette.ink2 : palette.ink;

@@ -9,7 +9,7 @@ import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import type { MessageIndex } from "../search/message-index.ts";
 import type { OperationIndex } from "../search/operation-index.ts";
-import { type ArrowsPicture, type Highlight, paintArrows, arrowPathOf } from "./arrows.ts";
+import { type ArrowsPicture, arrowPathOf, type Highlight, paintArrows } from "./arrows.ts";
 import { Detail } from "./detail.ts";
 import { paintLabels } from "./labels.ts";
 import {
@@ -17,8 +17,8 @@ import {
   operationsThatFit,
   paintLatencySummary,
   paintMore,
-  paintOperations,
   paintOperationLabels,
+  paintOperations,
   ROW_HEIGHT,
   roomFor,
   rowY,

@@ -9,8 +9,8 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { authStatusRendering, doneRendering } from "../output/auth-renderings.ts";
-import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 import { retryTransient } from "../retry-transient.ts";
+import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 
 const HELP = `
 Before you enable authentication, create the root user, who has full access:

@@ -15,8 +15,8 @@ import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { askEach } from "../each-endpoint.ts";
 import { memberRemovedRendering } from "../output/member-renderings.ts";
-import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
 import { isTransient, RetryableFailure, retryTransient } from "../retry-transient.ts";
+import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
 
 interface TrimFlags extends DatabaseFlags {
   readonly peerUrl: string;
@@ -106,7 +106,8 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
   const surplus = surplusMembers(await listMembers(session), hosts);
   if (surplus.length === 0) writeStderr("No member to remove\n");
   const running = await answeringMembers(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } }, status);
-  if (running.length > 0) throw new RetryableFailure(`cannot remove members that are still running; stop ${formatNames(running)}`);
+  if (running.length > 0)
+    throw new RetryableFailure(`cannot remove members that are still running; stop ${formatNames(running)}`);
   for (const { ID } of surplus)
     print(memberRemovedRendering(ID, await connection.unary(Cluster.method.memberRemove, { ID }, write)));
 }

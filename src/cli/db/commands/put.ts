@@ -23,7 +23,8 @@ export function putCommand(): Command {
     .description("Creates or updates a key.")
     .addHelpText("after", HELP)
     .action(async (key: string, value: string | undefined, flags: PutFlags & DatabaseFlags) => {
-      if (flags.ignoreValue === true && value !== undefined) throw new ConfigError("--ignore-value cannot be used with a value");
+      if (flags.ignoreValue === true && value !== undefined)
+        throw new ConfigError("--ignore-value cannot be used with a value");
       const bytes = await readValue(value, flags);
       const { ttl: ttlSeconds, prevKv, ignoreValue } = flags;
       await inSession(flags, async ({ connection, write, print }) => {

@@ -284,7 +284,7 @@ function chooseSnapshot(path: string): string {
     if (holdsMember(path)) return path;
     throw new ConfigError(
       `cannot restore ${path}: the directory contains no snapshots from snapshot save --keep ` +
-"and no etcd member; name a file",
+        "and no etcd member; name a file",
     );
   }
   writeStdout(`Restoring ${newest}\n`);

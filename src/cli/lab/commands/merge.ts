@@ -75,7 +75,9 @@ function producingCommand(parts: readonly ReportFile[]): "simulate" | "course" {
   const [campaign] = campaigns;
   const [course] = courses;
   if (campaign !== undefined && course !== undefined)
-    throw unmergeable(`mixed commands: ${campaign.file} is from keelson simulate, but ${course.file} is from keelson course`);
+    throw unmergeable(
+      `mixed commands: ${campaign.file} is from keelson simulate, but ${course.file} is from keelson course`,
+    );
   return course === undefined ? "simulate" : "course";
 }
 

@@ -157,7 +157,8 @@ function validateFlags(flags: SimulateFlags): void {
   if (config !== undefined && replicas !== undefined) {
     throw new ConfigError("--replicas cannot be used with --config, which sets the number of replicas");
   }
-  if (resume === true && report === undefined) throw new ConfigError("--resume needs --report: the file to resume from");
+  if (resume === true && report === undefined)
+    throw new ConfigError("--resume needs --report: the file to resume from");
 }
 
 function requireShardable(flags: SimulateFlags): void {

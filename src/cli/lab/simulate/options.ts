@@ -15,7 +15,8 @@ export function systemOption(description: string): Option {
 /** Reads "1..1000", or "7" for a single seed; throws InvalidArgumentError saying what is allowed. */
 export function parseSeedRange(text: string): SeedRange {
   const match = /^(\d{1,12})(?:\.\.(\d{1,12}))?$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Allowed: a range such as 1..1000, or one seed; 12 digits at most.");
+  if (match === null)
+    throw new InvalidArgumentError("Allowed: a range such as 1..1000, or one seed; 12 digits at most.");
   const from = Number(match[1]);
   const to = Number(match[2] ?? match[1]);
   if (from > to) throw new InvalidArgumentError(`The range ends before it begins. Allowed: ${to}..${from}.`);

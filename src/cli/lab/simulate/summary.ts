@@ -7,8 +7,8 @@ import {
   type FailedSeed,
   formatSeedRange,
   type Histogram,
-  type ReportedJob,
   quantileOfHistogram,
+  type ReportedJob,
 } from "../../../lab/campaign/index.ts";
 import { formatShard } from "../../../lab/shards/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";

@@ -13,14 +13,14 @@ export function formatStatistics(statistics: TraceStatistics): string {
     ...title,
     `${events} events in ${seconds(durationMs)} s, ${eventsPerSecond} per second`,
     `${sent} messages (${heartbeats} heartbeats and their responses), ` +
-`${delivered} delivered, ${dropped} dropped, ${bytes} bytes`,
+      `${delivered} delivered, ${dropped} dropped, ${bytes} bytes`,
     ...section("events", ["type", "count"], numbers(statistics.types)),
     ...section("messages", ["type", "sent", "delivered", "dropped"], counts(statistics.messageTypes)),
     ...section("links", ["from/to", "sent", "delivered", "dropped"], linkRows(statistics)),
     ...section("drops", ["reason", "count"], numbers(statistics.drops)),
     "",
     `elections: ${statistics.elections}, pre-votes: ${statistics.preElections}, ` +
-`highest term: ${statistics.highestTerm ?? "not recorded"}`,
+      `highest term: ${statistics.highestTerm ?? "not recorded"}`,
     ...leaders(statistics),
     ...operations(statistics),
     ...section(

@@ -14,7 +14,9 @@ function hostIn(text: string): string {
   const url = text.includes("://") ? text : `https://${text}`;
   const [host = text] = hostsOf([url]);
   if (UNSPECIFIED.includes(host)) {
-    throw new InvalidArgumentError(`${host} is a wildcard address. Specify the addresses that clients and members use.`);
+    throw new InvalidArgumentError(
+      `${host} is a wildcard address. Specify the addresses that clients and members use.`,
+    );
   }
   if (isHost(host)) return host;
   throw new InvalidArgumentError("Allowed: host names, IP addresses or URLs, separated by commas.");

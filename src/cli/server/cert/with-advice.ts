@@ -34,7 +34,7 @@ export function saveCredentials(credentials: CertifiedKey, files: CredentialFile
     const renewal = `\`${programName()} cert renew ${shellWords([files.certFile])}\``;
     throw new ConfigError(
       `${error.message}; to keep the key, renew it with ${renewal}; ` +
-"for a new key, for example after a revocation, move both files elsewhere",
+        "for a new key, for example after a revocation, move both files elsewhere",
     );
   }
 }

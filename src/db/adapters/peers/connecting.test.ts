@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
-import { isConnectionRefused, setConnectTimeout, problemOf } from "./connecting.ts";
+import { isConnectionRefused, problemOf, setConnectTimeout } from "./connecting.ts";
 
 /** A socket that is connecting to `host`, under a mocked clock. */
 function connecting(t: TestContext, host: string): net.Socket {

@@ -15,7 +15,7 @@ import { ByteReader, type Clock, type Timer } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { isConnectionRefused, setConnectTimeout, problemOf } from "./connecting.ts";
+import { isConnectionRefused, problemOf, setConnectTimeout } from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
 import { bodyOf, FRAME_OVERHEAD_BYTES, frameOf, PeerFrameReader } from "./frames.ts";
 import {

@@ -54,7 +54,10 @@ const CONNECTED = /^connected to peer b/;
 test("peers connect only if they have the same cluster secret", async (t) => {
   assert.match((await call(t, strict(FIRST), strict(FIRST)))[0] ?? "", CONNECTED);
   const [unaware, asked] = await call(t, undefined, strict(FIRST));
-  assert.match(unaware ?? "", /rejected the connection: members of this cluster share a secret: set --peer-secret-file/);
+  assert.match(
+    unaware ?? "",
+    /rejected the connection: members of this cluster share a secret: set --peer-secret-file/,
+  );
   assert.match(asked ?? "", /^refused a connection from .* members of this cluster share a secret/);
   const [other] = await call(t, strict(SECOND), strict(FIRST));
   assert.match(other ?? "", /its --peer-secret-file does not match the secret/);

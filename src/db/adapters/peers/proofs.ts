@@ -2,7 +2,7 @@
 
 import type net from "node:net";
 import { TLSSocket } from "node:tls";
-import { type ClusterSecret, randomNonce, type Proofs } from "./cluster-secret.ts";
+import { type ClusterSecret, type Proofs, randomNonce } from "./cluster-secret.ts";
 import type { Challenge, Opening } from "./hello.ts";
 import type { Runtime } from "./runtime.ts";
 

@@ -168,8 +168,7 @@ function readAppendEntries(reader: ByteReader, { from, to, term }: RaftEnvelope)
   let lastTerm = prevLogTerm;
   const entries = reader.list((at): Entry => {
     const entry = readEntry(reader, prevLogIndex + 1 + at);
-    if (entry.term < lastTerm || entry.term > term)
-      reader.fail("entry terms decrease or exceed the leader's term");
+    if (entry.term < lastTerm || entry.term > term) reader.fail("entry terms decrease or exceed the leader's term");
     lastTerm = entry.term;
     return entry;
   });

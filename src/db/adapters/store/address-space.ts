@@ -38,7 +38,9 @@ export function requireAddressSpace(bytes: number): void {
   const usedBytes = 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readOwn("status"))?.[1] ?? 0);
   if (usedBytes + bytes <= limitBytes) return;
   const neededKib = Math.ceil((RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * bytes) / 1024);
-  throw new Error(`the address space is too small to map the file; raise ulimit -v (LimitAS) to at least ${neededKib} KiB`);
+  throw new Error(
+    `the address space is too small to map the file; raise ulimit -v (LimitAS) to at least ${neededKib} KiB`,
+  );
 }
 
 /** Reads a file in /proc/self. Returns an empty string on systems other than Linux. */

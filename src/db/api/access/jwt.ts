@@ -97,7 +97,10 @@ export async function issueJwt(
   { clock, poolShare }: ApiHost,
 ): Promise<string> {
   if (signingKey === undefined) {
-    throw new RpcError("failed-precondition", "this member has no private key for tokens; authenticate with another member");
+    throw new RpcError(
+      "failed-precondition",
+      "this member has no private key for tokens; authenticate with another member",
+    );
   }
   const { SignJWT } = await import("jose");
   const token = new SignJWT({ username: name, revision, cluster: clusterClaim(tokenKey) })

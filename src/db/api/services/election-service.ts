@@ -15,9 +15,9 @@ import { throwIfRefused } from "./refusals.ts";
 import {
   dequeue,
   enqueue,
+  ensureLease,
   findOldest,
   ifCreatedAt,
-  ensureLease,
   prefixOfName,
   type QueuedKey,
   waitForOlder,

@@ -9,7 +9,7 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError } from "./refusals.ts";
-import { dequeue, enqueue, findKey, ensureLease, prefixOfName, waitForOlder, withUnknownCode } from "./wait-queue.ts";
+import { dequeue, enqueue, ensureLease, findKey, prefixOfName, waitForOlder, withUnknownCode } from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {

@@ -21,7 +21,10 @@ const REFUSALS: Readonly<Record<StoreRefusal, readonly [code: RpcCode, text: str
     "resource-exhausted",
     "the transaction scans more than 10,000,000 keys: split it, or read smaller ranges",
   ],
-  "answer-too-large": ["resource-exhausted", "the response is too large: read smaller ranges, or read outside a transaction"],
+  "answer-too-large": [
+    "resource-exhausted",
+    "the response is too large: read smaller ranges, or read outside a transaction",
+  ],
   "store-replaced": ["unavailable", "the member installed a snapshot from the leader during this read; retry"],
 };
 

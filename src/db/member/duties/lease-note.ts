@@ -157,7 +157,10 @@ export class LeaseNote {
       const text = this.parts.file.read();
       return text === undefined ? undefined : parseNote(text);
     } catch (error) {
-      this.parts.log.warn({ error: messageOf(error) }, "cannot read the saved lease expiries; each lease gets its full TTL");
+      this.parts.log.warn(
+        { error: messageOf(error) },
+        "cannot read the saved lease expiries; each lease gets its full TTL",
+      );
       return undefined;
     }
   }

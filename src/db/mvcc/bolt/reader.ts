@@ -100,7 +100,8 @@ export class BoltFile {
     const fields = viewOf(bytes);
     const pageType = fields.getUint16(8, true);
     const count = fields.getUint16(10, true);
-    if (pageType !== LEAF && pageType !== BRANCH) throw new BoltError(`a tree page has the unexpected type ${pageType}`);
+    if (pageType !== LEAF && pageType !== BRANCH)
+      throw new BoltError(`a tree page has the unexpected type ${pageType}`);
     for (let index = 0; index < count; index++) {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
       if (at + ELEMENT_BYTES > bytes.length) throw new BoltError("a page is truncated");

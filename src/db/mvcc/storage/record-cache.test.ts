@@ -15,7 +15,11 @@ test("RecordCache returns a record only for its exact revision and sub-revision"
   assert.equal(cache.get({ main: 6, sub: 0 }), undefined);
   cache.set({ main: 5, sub: 5000 }, first);
   assert.equal(cache.get({ main: 5, sub: 5000 }), undefined);
-  assert.equal(cache.get({ main: 6, sub: 904 }), undefined, "a large sub-revision does not collide with the next revision");
+  assert.equal(
+    cache.get({ main: 6, sub: 904 }),
+    undefined,
+    "a large sub-revision does not collide with the next revision",
+  );
 });
 
 test("RecordCache keeps recently used records and stays within its size limit", () => {

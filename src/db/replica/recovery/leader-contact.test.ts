@@ -24,6 +24,10 @@ test("leaderContactAt ignores isAlone if the log lists another member", () => {
   assert.equal(contactAt({ membership: TWO }), NOW);
   assert.equal(contactAt({ membership: membershipOf([]) }), NOW, "it has joined, and knows no membership yet");
   assert.equal(contactAt({ membership: ONE, entries: changeTo(TWO) }), NOW, "member 2 was added, and may lead");
-  assert.equal(contactAt({ membership: TWO, entries: changeTo(ONE) }), NOW, "member 2 may lead until its removal commits");
+  assert.equal(
+    contactAt({ membership: TWO, entries: changeTo(ONE) }),
+    NOW,
+    "member 2 may lead until its removal commits",
+  );
   assert.equal(contactAt({ membership: { ...ONE, learners: ["2"] } }), NOW, "member 2 may have been promoted");
 });

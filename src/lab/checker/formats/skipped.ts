@@ -17,5 +17,9 @@ export function skipHelper({ warnings }: SkippedInput, { process, line }: { proc
 
 /** Reports the values that follow the result of an event in a log or a row. */
 export function skipExtraValues({ warnings }: SkippedInput, line: number): void {
-  warnings.add("extra values", line, () => "ignoring extra items after the value: write a key and a value as [key value]");
+  warnings.add(
+    "extra values",
+    line,
+    () => "ignoring extra items after the value: write a key and a value as [key value]",
+  );
 }

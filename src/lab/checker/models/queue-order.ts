@@ -72,7 +72,10 @@ function orderOf(queuedValues: readonly QueuedValue[]): readonly QueuedValue[] |
     // A value that was never dequeued comes as late as possible.
     const next = called
       .filter(({ taken }) => taken === undefined || taken.invokedAt <= takenLimit)
-      .reduce<QueuedValue | undefined>((best, each) => (best && takenBy(best) <= takenBy(each) ? best : each), undefined);
+      .reduce<QueuedValue | undefined>(
+        (best, each) => (best && takenBy(best) <= takenBy(each) ? best : each),
+        undefined,
+      );
     if (next === undefined) return undefined;
     called.splice(called.indexOf(next), 1);
     done.add(next);

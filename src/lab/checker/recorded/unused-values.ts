@@ -24,7 +24,11 @@ export function unusedValues(
   }
   for (const { recorded, verb, key } of operations) {
     if (!hasKeys || key !== undefined || verb === "txn") continue;
-    warnings.add("key", recorded.line, () => `${recorded.name} names no key, so it is checked separately from all keys`);
+    warnings.add(
+      "key",
+      recorded.line,
+      () => `${recorded.name} names no key, so it is checked separately from all keys`,
+    );
   }
   for (const operation of successful) {
     if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);

@@ -49,7 +49,8 @@ export function earlyExpiries(evidence: RunEvidence): readonly string[] {
   const { seenAt, clockErrorMs } = evidence;
   return changesOf(evidence).flatMap(({ key, revision, before, cause }) => {
     if (cause !== "expiry" || before === undefined) return [];
-    if (before.earliestEnd === Number.POSITIVE_INFINITY) return [`the permanent key ${key} expired at revision ${revision}`];
+    if (before.earliestEnd === Number.POSITIVE_INFINITY)
+      return [`the permanent key ${key} expired at revision ${revision}`];
     const earlyMs = before.earliestEnd - (seenAt.get(revision) ?? Number.POSITIVE_INFINITY);
     return earlyMs > clockErrorMs.ahead + ROUNDING_MS
       ? [`${key} expired ${secondsText(earlyMs)} before its deadline`]
@@ -71,7 +72,8 @@ function mistakeOf(write: ExpiringWrite, changes: readonly Change[], evidence: R
   const { outcome } = write;
   const [{ before, after, revision } = {}, again] = changes;
   if (again !== undefined) return `was applied at revisions ${revision} and ${again.revision}`;
-  if (after === undefined) return typeof outcome === "object" ? "was acknowledged, but isn't in the history" : undefined;
+  if (after === undefined)
+    return typeof outcome === "object" ? "was acknowledged, but isn't in the history" : undefined;
   if (outcome === "refused") return `was rejected, but applied at revision ${revision}`;
   const isPermanent = after.earliestEnd === Number.POSITIVE_INFINITY;
   if (isPermanent !== (after.lease === 0n)) return `left its key ${isPermanent ? "with" : "without"} a lease`;

@@ -33,10 +33,13 @@ function findMistake(call: FailedCall): string | undefined {
   const { code, outcome } = CALL_ERRORS[name];
   if (call.code !== code) return `with the code ${call.code} instead of ${code}`;
   // An idempotent write may be rejected after an attempt of unknown outcome.
-  if (kind === "write" && outcome === "not applied" && isIndeterminate) return "reported as indeterminate, although it was rejected";
+  if (kind === "write" && outcome === "not applied" && isIndeterminate)
+    return "reported as indeterminate, although it was rejected";
   // The error may come from authentication, in which case the write was never sent.
   if (kind === "read" || call.signsIn) return undefined;
-  return outcome === "unknown" && !isIndeterminate ? "reported as not applied, although its outcome is unknown" : undefined;
+  return outcome === "unknown" && !isIndeterminate
+    ? "reported as not applied, although its outcome is unknown"
+    : undefined;
 }
 
 function failureText({ path, message, at }: FailedCall): string {

@@ -12,8 +12,8 @@ import {
   notLinearizable,
   wrongPredictions,
 } from "./calls.ts";
-import { lateFailures, misreportedFailures } from "./failed-calls.ts";
 import { earlyExpiries, lateExpiries, wrongExpiringWrites } from "./expiry.ts";
+import { lateFailures, misreportedFailures } from "./failed-calls.ts";
 import { fencesOutOfOrder } from "./fences.ts";
 import { earlyDeletions, isQueued, writesWithoutLock } from "./leases.ts";
 import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";

@@ -28,7 +28,9 @@ export function wrongEvents(evidence: RunEvidence): readonly string[] {
         isSelected(key, query) && query.without !== `${type}s` && start <= revision && revision <= reached,
     );
     const splits = batches.flatMap(([first], at) =>
-      first && first.revision === batches[at - 1]?.at(-1)?.revision ? [`revision ${first.revision} was split across responses`] : [],
+      first && first.revision === batches[at - 1]?.at(-1)?.revision
+        ? [`revision ${first.revision} was split across responses`]
+        : [],
     );
     const name = `${app}, watching ${inspected(query)} from revision ${start}`;
     return [...eventsDifferFrom(due, events), ...splits].map((line) => `${name}: ${line}`);

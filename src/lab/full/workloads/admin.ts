@@ -57,7 +57,12 @@ async function tourUsers({ stage, client, name }: Tour): Promise<void> {
   const lease = await client.grantLease(LONG_TTL_SECONDS);
   const { header } = await client.put(name, "leased", { lease });
   await first.get(name);
-  await requireRefusal(stage, "the revocation of another user's lease", () => first.revokeLease(lease), "permission denied");
+  await requireRefusal(
+    stage,
+    "the revocation of another user's lease",
+    () => first.revokeLease(lease),
+    "permission denied",
+  );
   await requireRefusal(stage, "a compaction by a reader", () => first.compact(1), "permission denied");
   // A member authorizes a renewal from its local state. Without faults, the same member has just served the get.
   const renew = () => renewLease(first.connection, lease.id, { timeoutMs: first.connection.requestTimeoutMs });
@@ -197,7 +202,11 @@ async function tourStore({ stage, client: { connection, maintenance } }: Tour): 
   const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   const stream = await connection.answers(KV.method.rangeStream, all);
   // A compaction between two chunks ends the stream.
-  const chunks = await stage.unlessFailed(allOf(messagesOf(stream)), "revision compacted", ...stage.expectedStreamErrors);
+  const chunks = await stage.unlessFailed(
+    allOf(messagesOf(stream)),
+    "revision compacted",
+    ...stage.expectedStreamErrors,
+  );
   if (chunks === undefined) return;
   const kvs = chunks.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).map((kv) => new KeyValue(kv));
   const { header, count } = chunks.at(-1)?.rangeResponse ?? {};

@@ -16,7 +16,11 @@ export async function raiseAlarm(stage: RunStage): Promise<void> {
   const member = random.pick(run.members);
   await using client = stage.connect("root", { members: [member], requestTimeoutMs: 1000 });
   if (plan.shortage === "quota") {
-    await stage.expectRejection("a put beyond the quota", client.put(KEY, new Uint8Array(SMALL_QUOTA_BYTES)), "no space");
+    await stage.expectRejection(
+      "a put beyond the quota",
+      client.put(KEY, new Uint8Array(SMALL_QUOTA_BYTES)),
+      "no space",
+    );
   } else {
     await stage.unlessFailed(activateAndProbe(stage, client, run.cluster.member(member).id));
   }

@@ -9,8 +9,8 @@ import type { ClientLink, LeavingRequest } from "../traffic.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { skewClocks } from "./clocks.ts";
 import { transferLeadership } from "./operator.ts";
-import { watchAt } from "./stranded.ts";
 import { sendBursts } from "./request-bursts.ts";
+import { watchAt } from "./stranded.ts";
 
 /** A period of fault injection. All its faults end by `endsAt`. */
 interface Round {

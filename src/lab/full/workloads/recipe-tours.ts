@@ -222,7 +222,8 @@ async function expectContender(
 
 async function expectEnded({ client, expect }: Tour, name: string, lease: bigint | undefined): Promise<void> {
   expect("the keys that are left", await keysUnder(client, name), []);
-  if (lease !== undefined) expect("the remaining TTL of the removed lease", (await client.leaseTime(lease)).ttlSeconds, -1);
+  if (lease !== undefined)
+    expect("the remaining TTL of the removed lease", (await client.leaseTime(lease)).ttlSeconds, -1);
 }
 
 async function keysUnder(client: Client, name: string): Promise<readonly string[]> {

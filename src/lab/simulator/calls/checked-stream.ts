@@ -94,7 +94,8 @@ export class CheckedStream {
     }
     const isInOrder =
       response.revision >= next - (response.type === "progress" ? 1 : 0) && response.revision <= revision;
-    if (!isInOrder) this.#broken(watchId, `expected revision ${next}, but got ${response.type} at ${response.revision}`);
+    if (!isInOrder)
+      this.#broken(watchId, `expected revision ${next}, but got ${response.type} at ${response.revision}`);
     watcher.next = response.revision + 1;
     const found = response.type === "events" ? response.events : [];
     const expected = this.#log.history.changes

@@ -2,7 +2,7 @@
 import { decodeText } from "../../../base/index.ts";
 import { type AuthChange, type AuthState, type KeyPermission, PERMISSION_TYPES, ROOT } from "../../../db/auth/index.ts";
 import type { Plain } from "./call.ts";
-import { type GeneratorContext, drawEnd, WRITTEN_KEYS } from "./draw-requests.ts";
+import { drawEnd, type GeneratorContext, WRITTEN_KEYS } from "./draw-requests.ts";
 
 /** The users besides root. The first two are created at the start, with the first two roles. */
 export const USER_NAMES = ["bea", "cy", "dé"];
@@ -12,7 +12,10 @@ const NEED_ROOT = ["enable", "enable", "rotate-token-key"] as const;
 
 /** The weight and the generator of each type of change. */
 export const AUTH_CHANGES: {
-  readonly [Type in AuthChange["type"]]: readonly [number, (drawing: GeneratorContext) => Plain<AuthChange & { type: Type }>];
+  readonly [Type in AuthChange["type"]]: readonly [
+    number,
+    (drawing: GeneratorContext) => Plain<AuthChange & { type: Type }>,
+  ];
 } = {
   enable: [1, (drawing) => ({ type: "enable", tokenKey: drawSecret(drawing) })],
   disable: [1, () => ({ type: "disable" })],

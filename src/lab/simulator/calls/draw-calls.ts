@@ -5,9 +5,8 @@ import { attributesOf } from "../database/commands.ts";
 import type { MemberCall, OwnCommandType, Plain, Query } from "./call.ts";
 import { AUTH_CHANGES } from "./draw-auth.ts";
 import {
-  type GeneratorContext,
-  drawDelete,
   drawBulkPut,
+  drawDelete,
   drawIncrement,
   drawLease,
   drawLeaseId,
@@ -17,6 +16,7 @@ import {
   drawRevision,
   drawTxn,
   drawWatch,
+  type GeneratorContext,
   namesOf,
 } from "./draw-requests.ts";
 
@@ -26,7 +26,10 @@ export interface CallGeneratorContext extends GeneratorContext {
 }
 
 /** A call type's weight and generator. Types with weight 0 are scheduled separately, at their own rate. */
-type Draw<Type> = readonly [weight: number, draw: (drawing: CallGeneratorContext) => Plain<MemberCall & { type: Type }>];
+type Draw<Type> = readonly [
+  weight: number,
+  draw: (drawing: CallGeneratorContext) => Plain<MemberCall & { type: Type }>,
+];
 
 /** No machine has this id. */
 const STRANGER = "ff";

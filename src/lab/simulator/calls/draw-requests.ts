@@ -112,7 +112,10 @@ export interface TxnShape {
 }
 
 export const OPERATIONS: {
-  readonly [Type in RequestOp["type"]]: (drawing: GeneratorContext, shape: TxnShape) => Plain<RequestOp & { type: Type }>;
+  readonly [Type in RequestOp["type"]]: (
+    drawing: GeneratorContext,
+    shape: TxnShape,
+  ) => Plain<RequestOp & { type: Type }>;
 } = {
   range: (drawing) => ({ type: "range", request: drawRange(drawing) }),
   put: (drawing) => ({ type: "put", request: drawPut(drawing) }),
@@ -237,11 +240,9 @@ export function namesOf<Name extends string>(table: Readonly<Record<Name, unknow
   return Object.keys(table) as Name[];
 }
 
-function drawOptions<Table extends Record<string, readonly [number, (drawing: GeneratorContext, key: string) => unknown]>>(
-  drawing: GeneratorContext,
-  table: Table,
-  key: string,
-) {
+function drawOptions<
+  Table extends Record<string, readonly [number, (drawing: GeneratorContext, key: string) => unknown]>,
+>(drawing: GeneratorContext, table: Table, key: string) {
   const options: Record<string, unknown> = {};
   const chosen = Object.entries(table).filter((option) => drawing.prng.chance(option[1][0]));
   for (const [name, [, draw]] of chosen) options[name] = draw(drawing, key);

@@ -46,7 +46,11 @@ export class SimulatedWatcher {
   /** `number` selects the watch request. */
   constructor(
     number: number,
-    { ledger, coverage, traceObservation }: Pick<Environment, "coverage" | "traceObservation"> & { readonly ledger: Ledger },
+    {
+      ledger,
+      coverage,
+      traceObservation,
+    }: Pick<Environment, "coverage" | "traceObservation"> & { readonly ledger: Ledger },
   ) {
     this.#name = `w${number + 1}`;
     this.#traceObservation = traceObservation;
@@ -95,7 +99,9 @@ export class SimulatedWatcher {
         return;
       }
       if (response.revision < this.#next - (response.type === "progress" ? 1 : 0)) {
-        missed(`the watcher got ${response.type} at revision ${response.revision}, but expected ${this.#next} or later`);
+        missed(
+          `the watcher got ${response.type} at revision ${response.revision}, but expected ${this.#next} or later`,
+        );
       }
       // Resuming after this revision must miss nothing.
       this.#next = response.revision + 1;
@@ -104,7 +110,8 @@ export class SimulatedWatcher {
         continue;
       }
       this.#coverage.note("event watched", response.events.length);
-      if (this.#member !== undefined) this.#traceObservation(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
+      if (this.#member !== undefined)
+        this.#traceObservation(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
       for (const event of response.events) {
         this.#events.push(line(response.revision, event.type, event.kv));
         const isGone = event.kv.modRevision - 1 < compactRevision;
@@ -126,7 +133,8 @@ export class SimulatedWatcher {
       }
     }
     const wrong = expected.findIndex((event, at) => event !== this.#events[at]);
-    if (wrong >= 0) missed(`expected the watch event "${expected[wrong]}", but got "${this.#events[wrong] ?? "nothing"}"`);
+    if (wrong >= 0)
+      missed(`expected the watch event "${expected[wrong]}", but got "${this.#events[wrong] ?? "nothing"}"`);
     if (this.#events.length > expected.length) {
       missed(`the watcher received "${this.#events[expected.length]}", which never happened`);
     }

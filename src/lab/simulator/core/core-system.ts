@@ -4,7 +4,7 @@ import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/i
 import type { TraceEntry } from "../../trace/index.ts";
 import { operationIdOf } from "../clients/client-messages.ts";
 import { describeRequest } from "../clients/history.ts";
-import { requireSameResult, noteCommand, readSeesCommitted } from "../invariants/client-rules.ts";
+import { noteCommand, readSeesCommitted, requireSameResult } from "../invariants/client-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { type StoreContents, type System, VALUES_MAX } from "../system.ts";
 import { decodeCommand } from "./command.ts";

@@ -32,7 +32,8 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
   let isThere = false;
   for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
   if (!isThere) {
-    if (lacksFirstMembers(members)) broken("the log names the first members", "no member has applied the bootstrap entry");
+    if (lacksFirstMembers(members))
+      broken("the log names the first members", "no member has applied the bootstrap entry");
     requireNamesAndVotes(members);
     const states = members.map(({ id, running: process, retired }) => {
       return process === undefined ? `${id} ${retired ? "gone" : "down"}` : `${id} applied ${process.appliedIndex}`;
@@ -95,7 +96,8 @@ function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMemb
 function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
   for (const { id, running: process } of runningMembers(members)) {
     const [unnamed, waiting] = [unnamedIn(process), waitingIn(process)];
-    if (unnamed !== undefined) broken("a member that published itself is known", `${id} lacks the name of member ${unnamed}`);
+    if (unnamed !== undefined)
+      broken("a member that published itself is known", `${id} lacks the name of member ${unnamed}`);
     if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} is still not a Raft voter`);
   }
 }

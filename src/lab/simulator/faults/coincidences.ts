@@ -56,7 +56,15 @@ const DELAYS_OF_MEMBERS: readonly Delay[] = [
 
 /** The change that makes a held message stale. */
 type Disruption = "retry" | "transfer" | "isolate" | "mute" | "restart";
-const DISRUPTIONS: readonly Disruption[] = ["retry", "transfer", "transfer", "isolate", "isolate", "isolate", "restart"];
+const DISRUPTIONS: readonly Disruption[] = [
+  "retry",
+  "transfer",
+  "transfer",
+  "isolate",
+  "isolate",
+  "isolate",
+  "restart",
+];
 const FOLLOWER_DISRUPTIONS: readonly Disruption[] = ["retry", "transfer", "isolate", "restart", "restart"];
 
 /** The sets of disk operations to stall together. Operations that are not stalled overtake those that are. */

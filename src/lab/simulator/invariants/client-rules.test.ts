@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { requireSameResult, noteCommand, OperationTable, tookEffectAt } from "./client-rules.ts";
+import { noteCommand, OperationTable, requireSameResult, tookEffectAt } from "./client-rules.ts";
 
 const command = (seq: number) => ({ client: 0, seq, kind: "put", key: 0, value: `${seq}`, expected: "" }) as const;
 

@@ -61,7 +61,8 @@ export class Ledger {
       for (const { type, kv } of events) {
         if (decodeText(kv.key) >= FIRST_KEY_OF_CALLS) continue;
         const value = decodeText(kv.value);
-        if (type === "put" && seen.has(value)) broken("no put happens twice", `${value} was put again at revision ${revision}`);
+        if (type === "put" && seen.has(value))
+          broken("no put happens twice", `${value} was put again at revision ${revision}`);
         if (type === "put") seen.add(value);
       }
     }

@@ -53,7 +53,10 @@ export function truncatesOnlyConflicts(
   }
   // If a Ready covers several inputs, the entry may have been truncated and then appended again.
   if (handed.termAt(first.index) === first.term && inputs === 1) {
-    violated("R14 only conflicts are removed", `${id} replaced its entry ${first.index}@${first.term} without a conflict`);
+    violated(
+      "R14 only conflicts are removed",
+      `${id} replaced its entry ${first.index}@${first.term} without a conflict`,
+    );
   }
 }
 
@@ -70,7 +73,10 @@ export function logMatching(
     const known = truth.prefixes.get(key);
     if (known === undefined) truth.prefixes.set(key, hash);
     else if (known !== hash) {
-      violated("R5 log matching", `${id} has entry ${index}@${term} with a log prefix that differs from another replica's`);
+      violated(
+        "R5 log matching",
+        `${id} has entry ${index}@${term} with a log prefix that differs from another replica's`,
+      );
     }
   }
 }
@@ -158,7 +164,10 @@ export function matchGrows(
   const key = keyOf(node.term, follower.number);
   const before = matches.get(key) ?? 0;
   if (match < before) {
-    violated("R13 matchIndex grows", `${id} lowered the matchIndex of ${follower.id} from ${before} to ${match} in term ${node.term}`);
+    violated(
+      "R13 matchIndex grows",
+      `${id} lowered the matchIndex of ${follower.id} from ${before} to ${match} in term ${node.term}`,
+    );
   }
   matches.set(key, match);
 }
@@ -236,7 +245,10 @@ export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: Watc
   if (running === undefined) return;
   const { handed, handedCommit } = running;
   if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(truth, handedCommit)) {
-    violated("R7 state machine safety", `${id}'s log differs from the committed log at or before entry ${handedCommit}`);
+    violated(
+      "R7 state machine safety",
+      `${id}'s log differs from the committed log at or before entry ${handedCommit}`,
+    );
   }
 }
 

@@ -21,7 +21,10 @@ export function configurationsOverlap(truth: GroundTruth, replicas: readonly Wat
   for (const [at, one] of inUse.entries()) {
     for (const other of inUse.slice(at + 1)) {
       if (haveDisjointQuorums(one, other)) {
-        violated("M1 configurations overlap", `${JSON.stringify(one)} and ${JSON.stringify(other)} have disjoint quorums`);
+        violated(
+          "M1 configurations overlap",
+          `${JSON.stringify(one)} and ${JSON.stringify(other)} have disjoint quorums`,
+        );
       }
     }
   }

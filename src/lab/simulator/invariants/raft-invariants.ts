@@ -115,7 +115,8 @@ export class RaftInvariants {
     // Followers get this input too, but may still consider a voter a learner.
     if (input.type === "learner-restarted" && node.role === "leader")
       logs.forgetMatchOfLearner(this.truth, running, input.id);
-    if (input.type === "propose" || input.type === "membership") memberships.noProposalsDuringTransfer(replica, running);
+    if (input.type === "propose" || input.type === "membership")
+      memberships.noProposalsDuringTransfer(replica, running);
     const isLeader = node.role === "leader";
     if (isLeader && seen.role !== "leader") this.#becameLeader(replica, running);
     if (node.commitIndex > seen.commitIndex) {
@@ -228,7 +229,11 @@ export class RaftInvariants {
     for (let index = seen.commitIndex + 1; index <= node.commitIndex; index++) {
       const entry = handed.entryAt(index);
       const entryHash = handed.hashAt(index) ?? Number.NaN;
-      if (entry === undefined) violated("R10 commit is durable on a quorum", `${replica.id} committed entry ${index} before it appeared in a Ready`);
+      if (entry === undefined)
+        violated(
+          "R10 commit is durable on a quorum",
+          `${replica.id} committed entry ${index} before it appeared in a Ready`,
+        );
       if (index <= truth.committed.length) logs.committedIsEqual(truth, replica.id, index, entryHash);
       else this.#firstCommit(entry, { hash: entryHash, committedIn: node.term });
     }

@@ -18,7 +18,10 @@ export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, sn
   const expected = committedMembership(truth, index);
   if (!sameMembership(membership, expected)) {
     const [has, is] = [JSON.stringify(membership), JSON.stringify(expected)];
-    violated("R16 snapshot's membership", `${id} has a snapshot at ${index} with ${has}; the committed membership is ${is}`);
+    violated(
+      "R16 snapshot's membership",
+      `${id} has a snapshot at ${index} with ${has}; the committed membership is ${is}`,
+    );
   }
 }
 

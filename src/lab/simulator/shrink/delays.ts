@@ -20,7 +20,8 @@ export function* usualDelay(search: Search): ShrinkSteps<void> {
     for (const share of SHARES) {
       const delayMs = Math.max(1, Math.round(delays[Math.floor(share * delays.length)] ?? 0));
       const candidate = withUsualDelay(search.best, delayMs, range * delayMs);
-      if (candidate.decisions.length < search.best.decisions.length && (yield* search.attemptWithOtherSeeds(candidate))) return;
+      if (candidate.decisions.length < search.best.decisions.length && (yield* search.attemptWithOtherSeeds(candidate)))
+        return;
     }
   }
 }

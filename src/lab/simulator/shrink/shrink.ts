@@ -5,8 +5,8 @@ import type { RuleViolation } from "../violation.ts";
 import { removeClasses, removeDecisions } from "./classes.ts";
 import { removeClients, removeCuts, removeNodes } from "./cluster.ts";
 import { usualDelay } from "./delays.ts";
-import { plainSettings } from "./reset-settings.ts";
 import { plainDecisions } from "./numbers.ts";
+import { plainSettings } from "./reset-settings.ts";
 import { type Sameness, Search, type ShrinkSteps } from "./search.ts";
 import { closeGaps, endSooner } from "./time.ts";
 

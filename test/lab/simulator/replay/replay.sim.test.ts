@@ -22,7 +22,7 @@ import type { Patch } from "../../../mutations/planted-bug.ts";
 import { searchSeeds } from "../../../support/seed-range.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import type { ScenarioResult, ScenarioTask } from "./scenario-worker.ts";
-import type { ShrinkWorkerResult, ShrinkTask } from "./shrink-worker.ts";
+import type { ShrinkTask, ShrinkWorkerResult } from "./shrink-worker.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
 const firstSeed = Number(process.env["KEELSON_SEED"] ?? 1);
