@@ -1,4 +1,4 @@
-// The text summary of a campaign report.
+// Formats the report of a batch of seeds for the terminal.
 
 import { shellWords } from "../../../base/index.ts";
 import { formatDistributions } from "../../../course/distribution/index.ts";
@@ -13,6 +13,7 @@ import {
 import { formatShard } from "../../../lab/shards/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
 import { type Paint, paintFor } from "../../../platform/terminal/index.ts";
+import { counterLabel } from "./counter-labels.ts";
 import { formatElapsed } from "./progress.ts";
 
 /** More failing seeds than this are only counted. */
@@ -29,7 +30,7 @@ export interface FailureOptions extends SummaryOptions {
   readonly job: Pick<ReportedJob, "kind" | "replicas" | "twice">;
 }
 
-/** Formats a campaign's report as text, without a final newline. */
+/** Formats a batch's report as text, without a final newline. */
 export function formatCampaign(report: CampaignReport, look: SummaryOptions): string {
   const paint = paintFor(look);
   const { distributions, job } = report;
@@ -53,7 +54,7 @@ export function formatCampaign(report: CampaignReport, look: SummaryOptions): st
     formatDistributions(distributions, { ...options, replay }),
     "",
     headline(report, paint),
-    "Latencies are those of virtual time: 0.1 to 0.12 ms from a replica to the simulator or back, and no computing time.",
+    "Latencies are in virtual time: each hop to or from the simulator takes 0.1 to 0.12 ms, and computation takes no time.",
     ...lost.map((failed) => formatFailure(failed, options)),
   ].join("\n");
 }
@@ -107,7 +108,7 @@ function verdict({ totals: { runs, failing }, interrupted, job }: CampaignReport
 
 function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
   const perHour = wallMs === 0 ? 0 : figures.virtualHours / (wallMs / 3_600_000);
-  const digest = `${totals.traceDigest}, the same for the same seeds wherever they run`;
+  const digest = `${totals.traceDigest}, identical for these seeds on any machine`;
   return [
     `  virtual time  ${figures.virtualHours.toFixed(2)} h: ${count(perHour)} virtual hours per hour, ${count(figures.timesRealTimePerCore)} times real time per core`,
     `  events        ${count(totals.events)}: ${count(figures.eventsPerSecond)} a second`,
@@ -145,7 +146,7 @@ function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): rea
 /** Counters that are zero come last, where they are noticed. */
 function coverageLines({ totals }: CampaignReport, paint: Paint): readonly string[] {
   const counters = Object.entries(totals.coverage);
-  const line = ([name, times]: readonly [string, number]) => `${count(times).padStart(15)}  ${name}`;
+  const line = ([name, times]: readonly [string, number]) => `${count(times).padStart(15)}  ${counterLabel(name)}`;
   const never = counters.filter(([name, times]) => times === 0 && !unwanted.some((one) => one === name));
   const reached = counters.filter(([, times]) => times > 0);
   return [
