@@ -38,7 +38,7 @@ const TAKEN_BACK: Readonly<Record<string, Catch>> = {
     ],
     test: {
       file: "src/lab/engine/peers/transport-judge.test.ts",
-      name: "an append may be lost when the follower learns a new address of the leader",
+      name: "the transport checker allows a lost AppendEntries when the leader's address changes",
     },
   },
   "the simulated operator does not wipe a volume from an earlier epoch": {

@@ -8,225 +8,238 @@ import type { TestName } from "./tests-against-patches.ts";
 const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "test/raft/paper/leases.test.ts": {
     "lease-kept-after-timeout-now":
-      "dissertation §6.4.1 once TimeoutNow has left, this term has no lease any more: it may arrive at any time",
+      "dissertation §6.4.1 a leader that has sent TimeoutNow has no lease for the rest of its term",
     "lease-kept-during-transfer": "dissertation §6.4.1 during a leadership transfer there is no lease",
     "lease-from-arrival-of-answer":
-      "dissertation §6.4.1 a lease counts from when the message was sent, not from when the answer came",
-    "lease-by-ticks":
-      "dissertation §6.4.1 a lease is judged by the clock: a paused leader that has counted no tick does not trust it",
-    "lease-ignores-drift": "dissertation §6.4.1 a wider bound on drift makes the lease shorter",
+      "dissertation §6.4.1 a leader lease starts when the heartbeat is sent, not when the response arrives",
+    "lease-by-ticks": "dissertation §6.4.1 a paused leader's lease expires by the clock, even if no ticks occurred",
+    "lease-ignores-drift": "dissertation §6.4.1 a larger clockDriftMax shortens the leader lease",
     "loyalty-forgotten-in-crash":
-      "dissertation §6.4.1 a restarted voter may have made a promise just before, so it protects a leader again",
+      "dissertation §6.4.1 a restarted voter withholds votes for one lease period, in case a lease is active",
     "loyalty-to-a-known-leader":
-      "§6 a follower that learns of a newer term from an answer still refuses its vote while it protects its leader",
-    "own-vote-free-of-promises": "dissertation §6.4.1 nor when it is told to campaign",
+      "§6 a follower withholds its vote during the leader's lease, even after a response raises its term",
+    "own-vote-free-of-promises":
+      "dissertation §6.4.1 a follower ignores an explicit campaign() during the leader's lease",
   },
   "test/raft/paper/leader-death.test.ts": {
-    "death-believed-despite-leases":
-      "the death of another follower changes nothing, nor does any where reads trust the clock",
+    "death-believed-despite-leases": "peerDied has no effect if the peer is a follower, or if lease reads are enabled",
   },
   "test/raft/paper/pre-vote.test.ts": {
-    "no-check-quorum": "dissertation §6.2 a leader that has not heard of a majority for an election timeout steps down",
+    "no-check-quorum":
+      "dissertation §6.2 CheckQuorum: a leader steps down after an election timeout without a majority",
   },
   "test/raft/paper/reads.test.ts": {
-    "learner-confirms-leader": "dissertation §6.4 a learner's request confirms no leader",
+    "learner-confirms-leader": "dissertation §6.4 a learner's ReadIndexRequest does not count towards the read quorum",
     "pair-read-before-first-commit":
-      "§8 a follower's request is not answered before the leader has committed an entry of its own term",
+      "§8 a ReadIndexRequest gets no response until the leader has committed an entry in its own term",
     "read-answer-of-earlier-life":
-      "dissertation §6.4 an answer that was meant for an earlier life of the reader is none to this one",
+      "dissertation §6.4 a follower ignores a ReadIndexResponse to a request from before its restart",
   },
   "test/raft/paper/reluctance.test.ts": {
-    "bad-disk-accepts-leadership": "a node ignores a transfer for as long as it is reluctant",
+    "bad-disk-accepts-leadership": "setReluctant(true) makes a node ignore TimeoutNow until the flag is cleared",
   },
   "test/raft/paper/snapshots.test.ts": {
-    "older-snapshot-accepted": "§7 a snapshot that is older than what is committed here is never loaded",
+    "older-snapshot-accepted": "§7 a follower does not install a snapshot that is older than its commit index",
     "chunks-of-two-snapshots": "§7 chunks of different snapshots, or of different leaders, are never mixed",
   },
   "test/raft/paper/terms.test.ts": {
     "older-terms-dropped-silently":
-      "§5.1 a request of an older term is refused with the current term, so that its sender learns it",
+      "§5.1 a request with a stale term is rejected, and the response carries the current term",
   },
   "test/raft/paper/transfer.test.ts": {
     "transfer-never-given-up":
-      "dissertation §3.10 after an election timeout the transfer is given up, and the leader serves again",
+      "dissertation §3.10 a leadership transfer is aborted after an election timeout, and proposals resume",
   },
   "test/raft/paper/membership.test.ts": {
-    "new-voter-not-replicated-to": "§6 a joint configuration commits only with a majority of both halves",
+    "new-voter-not-replicated-to":
+      "§6 a joint configuration commits only with majorities of both the old and the new voters",
     "joint-election-by-union": "§6 in a joint configuration an election needs both majorities",
   },
   "src/db/auth/accesses.test.ts": {
-    "previous-value-needs-no-read": "a put or a deletion that returns the previous value also reads its keys",
-    "delete-prev-kv-needs-no-read": "a put or a deletion that returns the previous value also reads its keys",
+    "previous-value-needs-no-read": "a put or a deletion with prevKv also requires read permission",
+    "delete-prev-kv-needs-no-read": "a put or a deletion with prevKv also requires read permission",
   },
   "src/db/auth/auth-state.test.ts": {
-    "revoked-permission-remembered": "a permission that was in use ends as soon as its role loses it",
-    "grants-cached-too-long": "a permission that was in use ends as soon as its role loses it",
-    "deleted-role-stays-with-users": "the users of a deleted role don't get a new role of the same name",
-    "old-password-still-signed-in": "a new password signs its user out",
+    "revoked-permission-remembered":
+      "revoking a permission from a role takes effect immediately, even if it was cached",
+    "grants-cached-too-long": "revoking a permission from a role takes effect immediately, even if it was cached",
+    "deleted-role-stays-with-users": "recreating a deleted role does not grant it to its former users",
+    "old-password-still-signed-in": "a password change invalidates the user's existing principal",
   },
   "src/db/mvcc/compaction.test.ts": {
-    "compacted-as-far-as-removed":
-      "whether a transaction visits too many keys does not depend on how far compaction has come",
+    "compacted-as-far-as-removed": "a transaction's limit on visited keys does not depend on compaction progress",
     "compaction-not-resumed": "a store that is opened in the middle of a compaction finishes it",
-    "tombstone-not-restored":
-      "a deletion that is all that a compaction left of its key is removed by the next one, also after a restart",
+    "tombstone-not-restored": "a tombstone left by one compaction is removed by the next, even after a restart",
     "compaction-ends-open-range": "a range that is being read keeps its revision through a compaction",
   },
   "test/db/mvcc/etcd-semantics.test.ts": {
-    "keys-of-lease-in-memory-order": "revoking a lease deletes its keys in one revision, sorted",
-    "last-key-decides-comparison": "a comparison of a range holds only if it does for every key",
-    "range-compare-last-key-wins": "a comparison of a range holds only if it does for every key",
+    "keys-of-lease-in-memory-order": "revoking a lease deletes its keys in one revision, in key order",
+    "last-key-decides-comparison": "a Txn comparison over a range succeeds only if it holds for every key",
+    "range-compare-last-key-wins": "a Txn comparison over a range succeeds only if it holds for every key",
     "cancellation-empties-stream":
       "cancelling a watcher drops its queued events, but not those of the stream's other watchers",
   },
   "test/db/mvcc/watch-compaction.test.ts": {
     "large-revision-holds-no-history":
-      "a client has three seconds to read a large revision; then compaction ends its watchers",
+      "compaction waits three seconds for a client to read a large revision, and then cancels its watchers",
   },
   "test/db/wal/mark.test.ts": {
-    "mark-ahead-of-syncs": "the mark doesn't cover a record that is still being written",
+    "mark-ahead-of-syncs": "the WAL's synced mark doesn't cover a record that is still being written",
   },
   "test/db/wal/pruning.test.ts": {
-    "segments-removed-too-early": "segments are removed only when the record that names their snapshots is durable",
+    "segments-removed-too-early":
+      "WAL segments are deleted only after the record of the snapshots that replace them is durable",
   },
   "src/db/replica/cluster/cluster-state.test.ts": {
-    "alarm-replaces-others": "a change of one alarm leaves the other alarms of its member and of its type",
+    "alarm-replaces-others": "deactivating an alarm leaves other alarms of the same member or type active",
   },
   "src/db/replica/disk/disk-health.test.ts": {
-    "disk-judged-by-finished-writes": "one entry that hangs is a fault after one and a half election timeouts",
-    "disk-judged-without-the-majority": "disks that are alike are no fault, however slow and unsteady",
+    "disk-judged-by-finished-writes": "DiskHealth reports a hung WAL write after 1.5 election timeouts",
+    "disk-judged-without-the-majority":
+      "DiskHealth reports no fault if all members' disks are similarly slow and variable",
   },
   "src/db/replica/leases/cluster-clock.test.ts": {
-    "deadline-by-own-clock": "a member's time is the leader's reading, plus what its own clock has measured since",
+    "deadline-by-own-clock": "cluster time is the leader's last reported time plus the locally elapsed time",
     "cluster-clock-never-set-back":
-      "the reading of a later leader sets the time back, and that of an earlier one changes nothing",
+      "a newer term's report can set the cluster time back, and an older term's report is ignored",
   },
   "src/db/replica/snapshots/log-compactor.test.ts": {
-    "joiner-forgets-the-voters": "a member that joined later keeps its log until it knows the voters",
+    "joiner-forgets-the-voters": "a joining member does not compact its log until it knows the voters",
   },
   "src/db/replica/snapshots/snapshot-receiver.test.ts": {
-    "older-store-accepted": "a store is used for the snapshots that it covers, not for a newer one",
-    "complete-taken-for-durable": "a complete store is reported as durable only when its engine has flushed it",
-    "first-store-forgotten": "a store that Raft has accepted is kept while the leader sends another",
+    "older-store-accepted": "a received store satisfies InstallSnapshot only up to the store's applied index",
+    "complete-taken-for-durable": "a received snapshot is reported as durable only after its engine has flushed it",
+    "first-store-forgotten": "a snapshot that Raft has accepted is kept while the leader sends another",
   },
   "test/db/replica/leases.sim.test.ts": {
-    "keep-alive-forgotten":
-      "a lease expires without renewals, takes its keys with it, and survives a change of the leader",
-    "checkpoint-not-taken-back": "a lease is not renewed while a checkpoint with less time is uncommitted",
+    "keep-alive-forgotten": "a renewed lease survives a leader change, and expires with its keys once renewals stop",
+    "checkpoint-not-taken-back": "a keep-alive is not confirmed while a checkpoint with a shorter TTL is uncommitted",
     "lease-denied-by-replaced-leader":
-      "a leader that is cut off doesn't deny a lease, which its successor may have granted",
-    "old-leader-revokes": "a lease that expires at a leader that is cut off isn't revoked through its successor",
-    "expiry-dropped-when-refused": "a lease that expires during a leadership transfer ends when that has failed",
-    "renewal-never-retried": "a follower asks again if its request about a lease is lost",
+      "a partitioned leader does not report a lease as missing, because a new leader may have granted it",
+    "old-leader-revokes": "a lease that expires on a partitioned leader is not revoked through the new leader",
+    "expiry-dropped-when-refused":
+      "a lease that expires during a leadership transfer is revoked after the transfer fails",
+    "renewal-never-retried": "a follower resends a forwarded keep-alive that was lost",
   },
   "test/db/replica/membership.test.ts": {
     "first-members-written-once":
-      "a leader whose log is too full for the entry that names the first members tries again",
+      "the leader retries the bootstrap entry if it is rejected for too many uncommitted entries",
     "silent-newcomer-promoted":
-      "a new voter that has never answered gets no vote, also from a leader that had committed nothing at its last tick",
+      "an unresponsive new voter is not promoted, even if the leader's commit index was 0 at its last tick",
   },
   "test/db/replica/replica.test.ts": {
-    "old-refusal-believed": "a refusal of an earlier attempt does not make a proposal go out a second time",
-    "replaced-command-applied": "a former leader applies the entries that have replaced its own",
+    "old-refusal-believed": "a duplicate ProposalsRefused message does not cause a proposal to be sent again",
+    "replaced-command-applied":
+      "a former leader applies the new leader's entries instead of its own overwritten entries",
     "applied-before-durable": "a follower applies a committed entry only when its own log has it on disk",
   },
   "test/db/replica/stale-messages.test.ts": {
     "claim-ignores-incarnation":
-      "an entry of a member's earlier process is not taken for its pending proposal of the same number",
+      "an entry from a member's previous incarnation does not complete a proposal with the same number",
     "refusal-of-earlier-life":
-      "a refusal for a member's earlier process doesn't end its pending proposal of the same number",
+      "a rejection for a member's previous incarnation does not fail a proposal with the same number",
     "lease-answer-of-earlier-life":
-      "an answer about a lease for a member's earlier process doesn't answer its request of the same number",
+      "a lease response for a member's previous incarnation does not complete a request with the same number",
     "accepted-terms-cleared-with-batches":
-      "a former leader does not refuse a late copy of a proposal that it has appended",
+      "a former leader does not reject a delayed duplicate of a proposal that it has appended",
     "proposals-kept-over-snapshot":
-      "a proposal that a later leader's snapshot may contain ends as indeterminate, and is applied once",
+      "a proposal that may be in a new leader's snapshot is reported as indeterminate and is not retried",
     "snapshot-keeps-older-proposals":
-      "a proposal that a later leader's snapshot may contain ends as indeterminate, and is applied once",
+      "a proposal that may be in a new leader's snapshot is reported as indeterminate and is not retried",
   },
   "test/db/replica/users.test.ts": {
     "anyone-updates-a-member":
-      "a user that lost the role root changes no members or alarms, even through a lagging member",
+      "a user who lost the root role cannot change members or alarms, even through a lagging member",
     "users-applied-before-commit-is-durable":
-      "a member that restarts alone has every change of users that it acknowledged",
+      "a member that restarts without a quorum has every auth change that it acknowledged",
   },
   "src/db/adapters/peers/death-watch.test.ts": {
     "incoming-call-disarms-death-watch":
-      "a peer is dead when all connections have ended and a new one is refused, in any order",
+      "DeathWatch reports a crash when all connections have closed and a new one is refused, in any order",
   },
   "src/db/adapters/peers/frames.test.ts": {
-    "split-header-is-dropped": "frames arrive whole wherever a chunk ends, also within a header",
-    "damaged-frame-delivered": "the frames before a damaged one are delivered, and it is not",
+    "split-header-is-dropped":
+      "PeerFrameReader reassembles frames that are split at any offset, including within a header",
+    "damaged-frame-delivered":
+      "PeerFrameReader delivers the frames before a corrupt frame, and reports the checksum error",
   },
   "src/db/adapters/peers/hello.test.ts": {
-    "successor-hides-removal": "a removed member learns of its removal from the successor of the member that it calls",
+    "successor-hides-removal":
+      "a removed member learns of its removal even if the peer that it dials has been replaced",
   },
   "src/db/adapters/peers/incoming-connections.test.ts": {
-    "old-connection-unregisters-new": "a connection that was replaced isn't reported as lost, and its successor is",
-    "pong-repeated-on-wrong-lane":
-      "while a long frame arrives, the last pong is repeated on the bulk lane, and on no other",
-    "damaged-bulk-stream-stays-open": "a damaged frame closes its connection, on either lane",
+    "old-connection-unregisters-new":
+      "a replaced peer connection is not reported as lost, but its replacement is when it closes",
+    "pong-repeated-on-wrong-lane": "only the bulk connection repeats the last pong while a long frame is arriving",
+    "damaged-bulk-stream-stays-open": "a corrupt frame closes its peer connection, whether urgent or bulk",
   },
   "src/db/adapters/peers/known-members.test.ts": {
     "unknown-caller-never-looked-up-again":
-      "a caller that one lookup didn't find is looked up again, and accepted once a peer lists it",
+      "KnownMembers looks up an unknown ID again, and accepts it once a peer lists it",
     "own-answer-counts-in-lookup":
-      "a member that was away while all others were replaced accepts any caller of its cluster",
+      "a member whose peers were all replaced while it was down accepts any peer with its cluster ID",
   },
   "src/db/adapters/peers/peer-death.test.ts": {
-    "reached-address-kept-from-first-time": "a peer that has ended is noticed at the address to which it had moved",
+    "reached-address-kept-from-first-time": "the transport detects that a peer has exited after its address changed",
   },
   "src/db/adapters/peers/peer-lanes.test.ts": {
     "heartbeats-behind-entries":
-      "on a full link to a peer, heartbeats and votes overtake, and no connection is given up",
+      "on a saturated link to a peer, heartbeats and votes overtake entries, without disconnects",
   },
   "src/db/adapters/peers/proofs.test.ts": {
-    "any-challenge-proves-responder": "a caller gives its proof only to a responder that has proved the same secret",
+    "any-challenge-proves-responder":
+      "the handshake initiator sends its proof only to a responder that has proved the same secret",
   },
   "src/db/adapters/peers/tcp-transport.test.ts": {
-    "backoff-without-ceiling": "a peer that can't be reached is called at least every 300 ms",
+    "backoff-without-ceiling": "an unreachable peer is redialed at least every 300 ms",
   },
   "src/db/join/admission.test.ts": {
-    "unpublished-voter-id-handed-out": "an id is handed out only if it has neither a name nor a vote",
-    "id-handed-out-before-its-name": "an id is handed out only if it has neither a name nor a vote",
-    "removal-without-replaces": "the leader removes no member that runs, or that the request doesn't name",
-    "connected-member-replaced": "the leader removes no member that runs, or that the request doesn't name",
-    "clone-replaces-running-original": "a copy of a running member's directory doesn't replace that member",
-    "removal-waits-for-version":
-      "adding waits for the cluster version; removing doesn't, because a lost member may be what holds it back",
-    "newcomer-not-called-back": "the process that asks must be the only one that answers at its URLs",
+    "unpublished-voter-id-handed-out":
+      "a joining member is assigned an existing ID only if that ID is unnamed and not a voter",
+    "id-handed-out-before-its-name":
+      "a joining member is assigned an existing ID only if that ID is unnamed and not a voter",
+    "removal-without-replaces":
+      "a join request never removes a running member, or a member that the request does not name",
+    "connected-member-replaced":
+      "a join request never removes a running member, or a member that the request does not name",
+    "clone-replaces-running-original": "a copy of a running member's data directory cannot replace that member",
+    "removal-waits-for-version": "adding a joining member requires cluster version 4, but removing its old ID does not",
+    "newcomer-not-called-back":
+      "a join request is rejected unless only the requesting process responds at its peer URLs",
   },
   "src/db/join/decision.test.ts": {
-    "seeds-not-confirmed": "a cluster begins only when every seed is empty, and has seen the same ids",
+    "seeds-not-confirmed":
+      "a cluster is bootstrapped only when all initial members are empty and have seen the same IDs",
   },
   "src/db/join/newcomer.test.ts": {
-    "no-announcements": "a newcomer ignores an announcement for another name, or from a cluster with another token",
+    "no-announcements": "a joining member ignores an announcement for another name, or with another cluster token",
     "announcement-for-any-name":
-      "a newcomer ignores an announcement for another name, or from a cluster with another token",
+      "a joining member ignores an announcement for another name, or with another cluster token",
   },
   "src/db/join/repair.test.ts": {
     "rolled-back-member-not-notified":
       "a rolled-back member stops voting at once, and a corrupt one only if it can be replaced",
     "corrupt-alarm-outlives-its-member":
-      "an alarm ends with its member; one for no member ends only with such an alarm, and if all agree",
+      "a removed member's CORRUPT alarm is cleared, along with one for member 0 if all hashes match",
   },
   "src/db/join/rival.test.ts": {
-    "rival-ignored": "a member yields only to another cluster or epoch that lists it, has a leader, and isn't smaller",
+    "rival-ignored":
+      "findRival reports only another cluster or epoch that lists this member, has a leader and isn't smaller",
   },
   "src/db/member/announcer.test.ts": {
-    "announcements-need-the-store":
-      "announcements wait for the cluster version, but not for a store that is still empty",
-    "unlisted-seed-not-notified": "a member announces itself to silent members and seeds, one request at a time",
+    "announcements-need-the-store": "member announcements require cluster version 4, unless the store is still empty",
+    "unlisted-seed-not-notified":
+      "a member announces itself to unresponsive peers and initial members, one request per peer at a time",
     "announcements-wait-for-the-timeout":
-      "a member announces itself to silent members and seeds, one request at a time",
+      "a member announces itself to unresponsive peers and initial members, one request per peer at a time",
   },
   "test/db/member/key-expiry.test.ts": {
     "clock-jump-not-noted": "after a crash of all members, overdue keys are gone before any request is served",
     "downtime-not-counted": "after a crash of all members, overdue keys are gone before any request is served",
-    "old-deadline-stays": "put, update, transaction and once are one entry each, and a key keeps its lease",
-    "keys-expire-a-second-late": "put, update, transaction and once are one entry each, and a key keeps its lease",
-    "orphan-ends-at-once": "the lease of a deleted key ends a minute later, unless another key takes it",
-    "key-lease-renewed-in-memory": "a renewed lease is an ordinary one, which no downtime ends",
+    "old-deadline-stays": "each kind of write with a TTL takes one log entry and reuses the key's lease",
+    "keys-expire-a-second-late": "each kind of write with a TTL takes one log entry and reuses the key's lease",
+    "orphan-ends-at-once": "the lease of a deleted TTL key is revoked after a minute unless it is reused",
+    "key-lease-renewed-in-memory": "renewing a TTL key's lease makes it an ordinary lease, which survives downtime",
   },
   "test/db/member/shared-waiters.test.ts": {
     "shared-watch-skips-other-clients":
@@ -234,60 +247,60 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "compaction-grants-lock": "waiters keep their order when a compaction hides a release from the shared watch",
   },
   "test/db/member/locks.test.ts": {
-    "first-deletion-grants-lock": "a waiter doesn't get the lock when only one of the contenders before it has left",
+    "first-deletion-grants-lock": "a lock waiter keeps waiting for the holder when the waiter ahead of it cancels",
     "waiter-ignores-own-deletion": "a waiter whose key was deleted doesn't get the lock",
-    "late-watch-starts-now": "a holder notices a deletion of its key from before its watch began",
-    "put-grants-barred-id": "a copy of a contender's put that arrives within a minute is refused",
+    "late-watch-starts-now": "a lock holder detects that its key was deleted before its watch started",
+    "put-grants-barred-id": "a duplicate lock request that arrives up to a minute late is rejected",
     "lease-of-put-never-expires": "the lock of a closed client is free after its TTL",
-    "renewal-counted-from-answer": "the time of a lease counts from the request to renew it, not from a late answer",
+    "renewal-counted-from-answer": "the client counts a lease's TTL from the renewal request, not from the response",
     "cancelled-job-not-recorded":
       "a job that finishes after its call was cancelled is recorded, even through a short outage",
-    "closed-lease-renewed": "a lease that the program has closed expires after its TTL",
+    "closed-lease-renewed": "a lease that the application has closed expires after its TTL",
   },
   "test/db/member/member.test.ts": {
     "removed-learner-keeps-its-leader":
-      "a learner believes a peer's report of its removal only when its leader's connection is gone",
-    "admission-without-quorum": "a leader that is cut off proposes nothing for a newcomer",
-    "read-shares-batch-in-flight": "a read isn't confirmed by the round of heartbeats that left before it began",
+      "a learner ignores a peer's report of its removal while it is still connected to the leader",
+    "admission-without-quorum": "a partitioned leader rejects a join request without proposing a membership change",
+    "read-shares-batch-in-flight":
+      "a linearizable read is not confirmed by heartbeats that were sent before the read started",
   },
   "src/db/api/services/watch/watch-batches.test.ts": {
-    "watch-batch-mutates-shared-events": "watchers that share the events of a revision each get them once",
+    "watch-batch-mutates-shared-events": "watch batching delivers shared events exactly once to each watcher",
   },
   "test/db/api/auth.test.ts": {
-    "defragment-for-every-user": "what a user may not read or write is refused, however it is wrapped",
+    "defragment-for-every-user":
+      "requests outside a user's permissions are denied, including in nested transactions and through leases",
   },
   "test/db/api/kv.test.ts": {
     "compare-only-txn-is-serializable": "a transaction that only compares is linearizable",
   },
   "test/db/api/old-state.test.ts": {
     "joining-member-is-open":
-      "a member that has never caught up refuses every call but the probe, and the status of its page",
+      "a member that has never caught up rejects web UI requests and every RPC except health checks",
   },
   "test/db/api/recipes.test.ts": {
-    "lock-granted-from-stale-store":
-      "a lock isn't granted by a member that hasn't applied the end of the waiter's lease yet",
+    "lock-granted-from-stale-store": "a lagging member does not grant a lock to a waiter whose lease has been revoked",
     "unlock-keeps-the-key": "unlocking deletes the holder's key",
   },
   "test/db/api/services.test.ts": {
     "lease-keys-read-without-linearizing": "the keys of a lease are read linearizably",
-    "promotion-ignored": "cluster: members come, are promoted and go; addresses are checked",
+    "promotion-ignored": "the Cluster service adds, promotes, updates and removes members, and validates peer URLs",
   },
   "test/lab/join/last-episodes.sim.test.ts": {
-    "fork-forgotten-at-restart": "restored volumes, the newest last",
-    "late-volume-not-noticed": "late log disks",
-    "former-log-refused": "a log disk later than the wait",
-    "corrupt-member-stays-beyond-budget": "damage beyond the budget",
-    "restart-admits-removed-member": "removed machines return",
+    "fork-forgotten-at-restart": "join simulation: divergence is detected when the newest restored volume starts last",
+    "late-volume-not-noticed": "join simulation: members wait for WAL disks that are mounted late",
+    "former-log-refused": "join simulation: a member is replaced if its WAL disk is mounted after the timeout",
+    "corrupt-member-stays-beyond-budget": "join simulation: corrupt members wait once the repair budget is exhausted",
+    "restart-admits-removed-member": "join simulation: removed machines that return wait instead of joining",
   },
   "src/server/start/bootstrap.test.ts": {
-    "join-trusts-first-answer": "a member that joins takes its ids from the cluster",
+    "join-trusts-first-answer": "a joining member takes its member and cluster IDs from the cluster",
     "verdict-before-all-were-asked":
-      "a blank majority doesn't begin before a slow member has answered that it knows this one",
+      "an empty majority does not bootstrap before a slow peer reports that this member has run before",
   },
   "src/server/start/first-start.test.ts": {
-    "lagging-peer-vouches-for-newness":
-      "only a member that has caught up can say that an id was never published, or was removed",
-    "half-blank-is-enough": "half of the first members don't begin a cluster, but a majority does",
+    "lagging-peer-vouches-for-newness": "only an up-to-date peer can confirm that a member ID is unused or was removed",
+    "half-blank-is-enough": "bootstrap requires a majority of the initial members, not just half",
   },
   "src/server/identity/member-record.test.ts": {
     "catching-up-not-read-back": "a member that restarts before its first catch-up still has to catch up",
@@ -295,27 +308,27 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "--force-new-cluster applies once while it stays set, and again after a start without it",
   },
   "src/server/identity/move-aside.test.ts": {
-    "identity-moved-with-the-rest": "the identity moves last, after a sync, so that a crash leaves no data without it",
+    "identity-moved-with-the-rest":
+      "quarantine moves the identity file last, after a sync, so that a crash never orphans data",
   },
   "src/server/peers/peers.test.ts": {
-    "announcements-ignored-while-starting": "a member that is still looking for its cluster hears announcements",
-    "epoch-not-compared":
-      "a member accepts a peer of its own epoch, and refuses one that was left behind in the former",
+    "announcements-ignored-while-starting":
+      "a member receives announcements while it is still searching for its cluster",
+    "epoch-not-compared": "a member accepts a peer from its own epoch, and rejects a peer from an earlier epoch",
   },
   "src/server/start/moved.test.ts": {
-    "move-id-not-stored":
-      "a moved member reports the same random id after a restart, so it finds the epoch that has counted it",
+    "move-id-not-stored": "a member whose peer URLs have changed keeps its move ID across restarts",
   },
   "src/protocol/http2/client-connection.test.ts": {
-    "stream-window-not-returned": "a receiver returns the window of a stream, so a message of several windows arrives",
-    "stream-limit-ignored": "no more streams are opened than the server allows",
+    "stream-window-not-returned":
+      "the receiver sends WINDOW_UPDATE, so a message larger than the stream window arrives",
+    "stream-limit-ignored": "the client respects SETTINGS_MAX_CONCURRENT_STREAMS",
   },
   "src/client/connection/request.test.ts": {
-    "later-attempt-clears-doubt": "a write stays indeterminate if a later try is certainly not applied",
+    "later-attempt-clears-doubt": "a write stays indeterminate even if its retry was definitely not applied",
   },
   "src/client/grpc/liveness.test.ts": {
-    "hung-member-never-left":
-      "a server that owes an answer is pinged after 300 ms, and silent when nothing comes within 500 ms",
+    "hung-member-never-left": "Liveness pings after a response is pending for 300 ms, and reports silence 500 ms later",
   },
   "src/client/lease-expiry.test.ts": {
     "loss-reported-by-timer": "after a pause of the process, a lease counts as lost before any timer has run",
@@ -328,16 +341,17 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "overlapping-reads-lose-update": "overlapping reads of a transaction see one revision, and no increment is lost",
   },
   "test/client/calls/increment.test.ts": {
-    "increment-drops-lease": "a later increment leaves its key in the first window",
+    "increment-drops-lease": "a later increment keeps the key's original TTL",
     "update-overtakes-increment": "an update runs between earlier and later increments that fall back",
-    "increment-overtakes-update": "increments are in flight together, but wait for the client's update of their key",
+    "increment-overtakes-update":
+      "increments run concurrently, but wait for the same client's pending update of the key",
   },
   "src/client/recipes/key-queues.test.ts": {
     "cancelled-call-blocks-queue": "a call that is cancelled while it waits doesn't block its queue",
   },
   "test/client/suite/suite.test.ts": {
     "unknown-write-retried":
-      "the client > over streams in memory > errors > a write whose answer is lost is indeterminate, and is applied once",
+      "the client > over streams in memory > errors > a write whose response is lost is indeterminate, and is applied once",
     "transaction-checks-written-keys":
       "the client > over streams in memory > update and transaction > a transaction keeps the revision of its first read, and also checks the keys that it doesn't write",
     "transaction-revision-drifts":
@@ -346,8 +360,9 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "the client > over streams in memory > leases, locks and elections > a lock whose request is retried has the revision at which its key was created",
   },
   "test/client/watch/resume.test.ts": {
-    "fragments-dropped": "fragments are delivered together; an incomplete message is requested again",
-    "watch-position-not-pinned-at-creation": "a loss before the first event loses nothing that came after the creation",
+    "fragments-dropped": "a watch reassembles fragments, and requests an incomplete response again",
+    "watch-position-not-pinned-at-creation":
+      "a watch that disconnects before its first event resumes from its creation revision",
   },
 };
 

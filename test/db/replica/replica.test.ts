@@ -349,7 +349,10 @@ test("a peer message with an impossible term or an invalid command changes neith
   const ends = { from: nodeIdOf(leaderOf(cluster).id), to: nodeIdOf(id) };
   const { term, commitIndex } = replica;
   const vote = { ...ends, lastLogIndex: 0, lastLogTerm: 0, leadershipTransfer: true };
-  assert.match(replica.receive({ type: "RequestVote", ...vote, term: 2 ** 53 - 2 }, now) ?? "", /term .* cannot be/);
+  assert.match(
+    replica.receive({ type: "RequestVote", ...vote, term: 2 ** 53 - 2 }, now) ?? "",
+    /term .* is too far ahead/,
+  );
   const entry = { type: "command", index: commitIndex + 1, term: term + 1, command: bytes("garbage") } as const;
   const place = { prevLogIndex: commitIndex, prevLogTerm: term, leaderCommit: commitIndex + 1 };
   const append = { ...ends, ...place, term: term + 1, sentAt: 0, round: 1, replyWanted: true, entries: [entry] };
