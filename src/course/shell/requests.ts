@@ -33,7 +33,7 @@ export function* requestUntilOk(world: ShellWorld, operation: Operation): Script
     const request = world.client.send(operation, to, world.clock.now);
     sent.push(request);
     const isSettled = () => isOver() || request.answer !== undefined || !world.fleet.isRunning(to);
-    // Each copy of a put may take effect. So a put without a response is repeated only if an election may have lost it.
+    // Each copy of a put may take effect, so an unanswered put is retried only if an election may have lost it.
     const hasNewLeader = () => world.leader !== leader && world.leader !== NO_LEADER;
     if (operation.type === "put") yield* world.until(() => isSettled() || hasNewLeader());
     yield* world.until(isSettled, SILENCE_MS);

@@ -1,5 +1,5 @@
-// Sends the shell's requests, and matches responses to them. It shares its link and protocol checks with StepClient,
-// which cannot serve here: that client generates unique values, and keeps every request in order to check gets.
+// Sends the shell's requests, and matches responses to them. It uses the same link and protocol checks as StepClient.
+// StepClient itself is unsuitable, because it generates its own values and keeps every request in order to check gets.
 import { type AnswerDatagram, type CourseAddress, clientIds } from "../protocol.ts";
 import { answerFault, type ClientLink, STATE_AFTER, sendRequest } from "../runner/world/client-link.ts";
 
@@ -16,7 +16,7 @@ export interface SentRequest {
   answer: AnswerDatagram | undefined;
 }
 
-/** Responses to older requests are ignored. */
+/** The number of recent requests to remember. Responses to older requests are ignored. */
 const REQUESTS_KEPT = 1000;
 const MID_LENGTH = 16;
 

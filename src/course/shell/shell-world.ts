@@ -1,5 +1,5 @@
-// The cluster behind the shell, as a pure state machine. It runs at the same hosts as the world of a step, with the
-// same fleet and network. Unlike a step, it survives a crash or an invalid message, and its memory use is bounded.
+// The cluster behind the shell, as a pure state machine. It uses the same hosts, fleet and network as StepWorld. Unlike
+// a step, it keeps running after a crash or an invalid message, and its memory use is bounded.
 import { unreachable } from "../../base/index.ts";
 import { type CourseAddress, type Envelope, NO_LEADER, replicaIds } from "../protocol.ts";
 import type { ReceivedDatagram } from "../runner/world/effects.ts";

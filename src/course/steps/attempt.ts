@@ -1,28 +1,28 @@
-// One attempt at a step: the script that runs it, the ways in which it ends, and its record.
+// One attempt at a step: its script, its possible outcomes, and its record.
 
 /**
- * Sequential code that waits with `yield*`, as other code does with `await`. It is resumed after each datagram and each
- * tick, and needs no clock or promise. So the same step runs on processes and in virtual time.
+ * Sequential code that waits with `yield*` instead of `await`. A script is resumed after each datagram and each tick,
+ * and uses no timers or promises, so the same step can run on real processes and in virtual time.
  */
 export type Script<Result = void> = Generator<void, Result, void>;
 
 /**
- * The end of one attempt at a step:
- * - "wrong": a replica did what no correct one does, however slow the machine is.
- * - "exited", "protocol": a replica exited, or broke the course's protocol. That can happen in any step.
- * - "stuck": a correct cluster would have made progress. Bad luck can cause this, so it must happen twice.
- * - "not-staged": the situation didn't arise, so the attempt shows nothing.
+ * The outcome of one attempt at a step:
+ * - "wrong": a replica did something that a correct replica never does, however slow the machine is.
+ * - "exited", "protocol": a replica exited, or violated the course's protocol. This can happen in any step.
+ * - "stuck": the cluster made no progress. Bad timing can cause this, so the step fails only if it happens twice.
+ * - "not-staged": the test scenario could not be set up, so the attempt is inconclusive.
  */
 export type Outcome = "passed" | "wrong" | "exited" | "protocol" | "stuck" | "not-staged";
 
 /** The record of one attempt. */
 export interface Attempt {
   readonly outcome: Outcome;
-  /** Whether the preparation was over. An earlier failure says nothing about this step's rule. */
+  /** Whether the setup completed. A failure during setup says nothing about this step's rule. */
   readonly reachedTest: boolean;
-  /** What the step did, in order. */
+  /** Descriptions of the step's actions, in order. */
   readonly staged: readonly string[];
-  /** What ended an attempt that didn't pass. */
+  /** The reason why the attempt did not pass. */
   readonly observed?: string;
   /** With the outcome "exited": the last lines that the replica wrote to stderr, if it wrote any. */
   readonly stderr?: readonly string[];
@@ -36,7 +36,7 @@ export interface Attempt {
   readonly notes: readonly string[];
 }
 
-/** Whether an attempt failed in the step's own situation. */
+/** Whether an attempt failed after its setup, in the scenario that the step tests. */
 export function concernsRule({ outcome, reachedTest }: Attempt): boolean {
   return reachedTest && outcome !== "passed" && outcome !== "not-staged";
 }
@@ -62,7 +62,7 @@ export function stuck(observed: string): never {
   throw new AttemptEnded("stuck", observed);
 }
 
-/** Ends the attempt as not staged, unless `evidence` shows that the situation has arisen. */
+/** Ends the attempt as not staged, with the message `otherwise`, unless `evidence` is truthy. */
 export function confirm(evidence: unknown, otherwise: string): asserts evidence {
   if (!evidence) throw new AttemptEnded("not-staged", otherwise);
 }

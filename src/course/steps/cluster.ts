@@ -1,4 +1,4 @@
-// The five replicas as a step sees them: it can kill and pause them, control their network, send requests, and wait.
+// The interface through which a step controls its five replicas: faults, the network, requests and waiting.
 import type { Prng } from "../../base/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import type { CourseAddress } from "../protocol.ts";
@@ -12,7 +12,7 @@ import type { Traffic } from "./traffic.ts";
 /** Some of the replicas. */
 export type Group = readonly CourseAddress[];
 
-/** The parts of the world that a step acts on. */
+/** The components of StepWorld that a step uses. */
 export interface ClusterParts {
   readonly fleet: Fleet<unknown>;
   readonly network: Pick<CourseNetwork<unknown>, "connect" | "heal" | "interceptor" | "release">;
@@ -29,16 +29,17 @@ export interface WaitOptions {
   /** Default: `Cluster.timeoutMs`. */
   readonly timeoutMs?: number;
   /**
-   * Replicas that get requests meanwhile. Some designs name their leader, or notice its loss, only when a client asks.
+   * Replicas to poll with requests while waiting. Some implementations report their leader, or detect its failure, only
+   * when a client sends a request.
    */
   readonly polling?: Group;
-  /** The time before the first of these requests. */
+  /** The delay before the first poll. */
   readonly pollAfterMs?: number;
-  /** The time between them. */
+  /** The interval between polls. */
   readonly pollMs?: number;
 }
 
-/** About the interval between the requests of the course's configs. */
+/** Approximately the request interval of the course's test configs. */
 const POLL_MS = 60;
 
 /** The cluster of one attempt. */
@@ -47,13 +48,13 @@ export class Cluster {
   readonly traffic: Traffic;
   readonly clock: StepClock;
   readonly random: Prng;
-  /** The sentences of `describe`. */
+  /** The descriptions recorded by `describe`. */
   readonly staged: string[] = [];
   /** Observations for the report that don't change the outcome. */
   readonly notes: string[] = [];
-  /** The time that a connected majority gets to make progress. */
+  /** How long a connected majority may take to make progress. */
   timeoutMs = 10_000;
-  /** The key that polling reads. Without one it sends puts: the course never reads a key that it hasn't put. */
+  /** The key that polls read. If undefined, polls are puts, because the course never reads an unwritten key. */
   pollKey: string | undefined;
   /** Describes an assumption of the step that no longer holds, if any. A wrong result then counts as not staged. */
   brokenAssumption: (() => string | undefined) | undefined;
@@ -99,7 +100,7 @@ export class Cluster {
     this.#parts.observe({ type: "annotation", at: this.clock.now, topic: STEP_TOPICS.staged, text });
   }
 
-  /** Ends the preparation: a failure from here on is reported with this step's rule. */
+  /** Marks the end of the setup. Any later failure is reported with this step's rule. */
   beginTest(): void {
     this.#reachedTest = true;
   }
@@ -112,7 +113,7 @@ export class Cluster {
     }
   }
 
-  /** Stops processes. Their clocks keep running, and their messages wait in their sockets. */
+  /** Suspends processes. Their clocks keep running, and incoming messages queue in their sockets. */
   pause(ids: Group): void {
     this.#setPaused(ids, true);
   }
@@ -121,7 +122,7 @@ export class Cluster {
     this.#setPaused(ids, false);
   }
 
-  /** Replaces the network: two replicas reach each other only if one of the groups has both. Groups may overlap. */
+  /** Sets the network topology: two replicas are connected only if they share a group. Groups may overlap. */
   connect(...groups: readonly Group[]): void {
     this.#parts.network.connect(groups, this.clock.now);
   }
@@ -135,13 +136,14 @@ export class Cluster {
     this.#parts.network.heal(this.clock.now);
   }
 
-  /** Lets `interceptor` hold or lose each message between connected replicas, until `stopIntercepting`. */
+  /** Lets `interceptor` delay or drop each message between connected replicas, until `stopIntercepting`. */
   intercept(interceptor: Interceptor): void {
     this.#parts.network.interceptor = interceptor;
   }
 
   /**
-   * Delivers the messages that have been held for `heldMs`, unless their link has been cut since. They can be repeated.
+   * Delivers the messages that have been held for `heldMs`, unless their link has since been cut. Call `repeatFrom` on
+   * the result to deliver duplicates.
    */
   release(heldMs = 0): { repeatFrom(sender: CourseAddress): void } {
     const { now } = this.clock;
@@ -173,7 +175,7 @@ export class Cluster {
     yield* this.until(() => false, { timeoutMs: ms });
   }
 
-  /** Asks the leader and those that don't name it. Without a leader, asks one replica after the other. */
+  /** Sends a request to the leader, if any, and to one of the replicas that don't follow it, in round-robin order. */
   #poll(among: Group): void {
     const { traffic, client, pollKey } = this;
     const leader = traffic.latestLeader(among);
@@ -181,7 +183,7 @@ export class Cluster {
     for (const id of [leader, unsure[this.#polls++ % unsure.length]]) {
       if (id === undefined) continue;
       if (pollKey === undefined) client.put(id);
-      // A stale answer to a poll breaks the rule of a later step, and would get this step's advice.
+      // Don't check the value: a later step tests stale reads, and this step's advice would not apply.
       else client.get(id, pollKey, { checksValue: false });
     }
   }

@@ -1,16 +1,16 @@
-// The verdict on a step, from its attempts.
+// Derives the verdict of a step from its attempts.
 import type { Attempt } from "./attempt.ts";
 
-/** "not-staged" is neither a pass nor a failure: no attempt brought the situation about. */
+/** "not-staged" is neither a pass nor a failure: no attempt managed to set up the scenario. */
 export type StepVerdict = "passed" | "failed" | "not-staged";
 
-/** A verdict, and the attempt that shows it. */
+/** A verdict, and the attempt to show in the report. */
 export interface Judgement<Shown> {
   readonly verdict: StepVerdict;
   readonly shown: Shown;
 }
 
-/** Judges the attempts so far. Returns undefined if another one is needed. */
+/** Returns the verdict for the attempts so far, or undefined if another attempt is needed. */
 export function judgeAttempts<Made extends Attempt>(
   attempts: readonly Made[],
   attemptsMax = 5,

@@ -34,7 +34,7 @@ export interface AttemptOptions {
   readonly observe: (event: TraceEvent) => void;
 }
 
-/** Starts five replicas, runs the step, and ends them. Throws RunDirectoryError if the directory can't be used. */
+/** Starts five replicas, runs the step, and stops them. Throws RunDirectoryError if the directory can't be used. */
 export async function attemptOnProcesses(step: Step, options: AttemptOptions): Promise<RecordedAttempt> {
   const { seed, directory, replay, producer, signal } = options;
   const exceptions = new Exceptions();
@@ -87,14 +87,19 @@ function verdictEventOf(
   return { type: "verdict", ...times, passed: outcome === "passed", failed };
 }
 
-/** The first exception before the end. One in a thread doesn't end its replica, and may show nowhere else. */
+/**
+ * Describes the attempt's first exception. An exception in a thread may not crash the replica, so it is easy to miss.
+ */
 function firstException({ first }: Exceptions, endedAt: number): string | undefined {
   if (first === undefined || first.at > endedAt) return undefined;
   const place = first.place === undefined ? "" : ` (${first.place})`;
   return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${first.text}${place}`;
 }
 
-/** One remark of each kind. A paused replica's socket may overflow, which matters only if the step then didn't pass. */
+/**
+ * Returns one host warning of each kind. Lost datagrams are reported only if the step did not pass, because the socket
+ * buffer of a paused replica may overflow.
+ */
 function hostNotes({ verdicts }: StepWorld<Buffer>, { outcome }: Attempt): readonly string[] {
   const relevant = verdicts.list().filter(({ code }) => code !== "datagrams-lost" || outcome !== "passed");
   const firsts = relevant.filter((verdict) => verdict === relevant.find(({ code }) => code === verdict.code));

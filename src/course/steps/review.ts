@@ -1,11 +1,11 @@
-// The review of an attempt by its trace.
+// Checks the result of an attempt against its trace.
 //
-// Problem: a step's script judges only what clients get, and its advice is fixed. So a mistake that prevents the
-// situation hides itself, and a failure by another mistake sends the student to correct code.
+// A step's script checks only the responses to clients, and its advice is fixed. So a bug that prevents the scenario
+// from being set up goes undetected, and a failure caused by a different bug points the student at correct code.
 //
-// Idea: the diagnosis of course runs reads the trace too. A rule that it proves broken fails the attempt, whatever the
-// script saw. The step's advice is withheld if another mistake explains the failure, or if the trace shows the step's
-// own rule at work.
+// To avoid this, the diagnosis rules for course runs are applied to the trace. A proven violation fails the attempt,
+// regardless of the script's result. The step's advice is omitted if another bug explains the failure, or if the trace
+// shows that the replicas follow the step's rule.
 import type { Steps } from "../../base/index.ts";
 import {
   type Evidence,
@@ -32,7 +32,7 @@ const NO_REPLIES_ADVICE =
 
 const EVENTS_PER_TURN = 2000;
 
-/** Returns the attempt with what its trace adds. The trace must begin with its run event. */
+/** Returns the attempt, updated with the findings from its trace. The trace must begin with its run event. */
 export function* reviewing(step: Step, attempt: Attempt, trace: readonly TraceEvent[]): Steps<Attempt> {
   const recording = new Recording();
   for (const [place, event] of trace.entries()) {
@@ -79,8 +79,9 @@ function failedBy({ text: proof }: Evidence, attempt: Attempt): Attempt {
 }
 
 /**
- * Returns undefined if the step's own advice fits: the step saw its typical symptom, and the trace neither explains the
- * symptom otherwise nor refutes the step's rule. The breach may then be only a consequence of breaking that rule.
+ * Returns the advice for a proven violation, or undefined if the step's own advice applies. It applies if the step saw
+ * its typical symptom, and the trace neither shows another cause nor shows that the step's rule was followed. The
+ * proven violation may then be only a consequence of breaking that rule.
  */
 function adviceAfterBreach(
   step: Step,
@@ -95,10 +96,10 @@ function adviceAfterBreach(
   return undefined;
 }
 
-/** The facts that exclude the step's rule as the cause of a failure. */
+/** Returns evidence that the failure was not caused by a violation of the step's rule, if there is any. */
 function refutation(step: Step, { outcome }: Attempt, { wrongGet, leaderless }: StepEvidence): Evidence | undefined {
   if (outcome !== "stuck") return wrongGet?.refuted.some((kind) => isTestedBy(step, kind)) ? wrongGet : undefined;
-  // Of the rules of the log, only the voters' check applies without a leader.
+  // Without a leader, the only log rule that applies is the voters' up-to-date check.
   return needsLog(step) && !isTestedBy(step, "vote-without-log-check") ? leaderless : undefined;
 }
 

@@ -1,7 +1,7 @@
-// The client of a step. It sends single requests to chosen replicas, and judges every answer.
+// The client of a step. It sends individual requests to chosen replicas, and checks every response.
 //
-// Each put has a value of its own, even a retry, so a get's value identifies the put that it saw. A put without an `ok`
-// may take effect at any time. A get is wrong only if no such timing explains it.
+// Every put, including a retry, has a unique value, so the result of a get identifies the put that it observed. An
+// unacknowledged put may take effect at any time. A get is incorrect only if no such ordering explains its result.
 import type { Prng } from "../../base/index.ts";
 import { seconds, valueText } from "../../lab/explain/index.ts";
 import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../protocol.ts";
@@ -22,11 +22,11 @@ export interface Request {
   readonly key: string;
   /** The value of a put; empty for a get. */
   readonly value: string;
-  /** Its first answer, once that has come. */
+  /** The first response, once it has arrived. */
   readonly answer: AnswerDatagram | undefined;
 }
 
-/** The source of one attempt's new keys, values and ids of requests. */
+/** Generates the keys, values and message IDs of one attempt. */
 export interface RequestTexts {
   key(): string;
   /** A protocol may ignore `length`. */
@@ -42,7 +42,7 @@ interface ClientOptions {
 
 interface SentRequest extends Request {
   readonly client: CourseAddress;
-  /** The position of its sending among all requests and answers. It also names the operation in the trace. */
+  /** The logical time at which the request was sent. It also identifies the operation in the trace. */
   readonly order: number;
   readonly checksValue: boolean;
   answer: AnswerDatagram | undefined;
@@ -95,7 +95,7 @@ export class StepClient<Packet> {
     return this.#send({ type: "get", to, key, value: "", checksValue });
   }
 
-  /** Takes an answer of the replica `from`. Throws AttemptEnded if it is wrong. */
+  /** Handles a response from the replica `from`. Throws AttemptEnded if the response is incorrect. */
   receive(from: CourseAddress, answer: AnswerDatagram, bytes: number): void {
     const now = this.#now();
     traceAnswer(this.#link, { from, message: answer, bytes, now });

@@ -1,13 +1,13 @@
-// The clock of a step. Its stopwatches omit the time in which the runner was stalled, because the replicas had no
-// network then.
+// The clock of a step. Its stopwatches exclude the time during which the runner was stalled, because a stalled runner
+// relays no messages.
 
 /** The host calls a step at least this often, unless the machine is busy. */
 export const TICK_MS = 10;
 
-/** Whatever exceeds this time between two calls is a stall. */
+/** Any time beyond this limit between two calls counts as a stall. */
 const GAP_MS_MAX = 50;
 
-/** If the runner was stalled for more than this share of a period, a lack of progress in that period says nothing. */
+/** If the runner was stalled for more than this fraction of a period, a lack of progress is inconclusive. */
 export const STALLED_SHARE_MAX = 0.2;
 
 /** All times are in ms. */
@@ -17,7 +17,7 @@ export class StepClock {
   /** The full length of each gap between two calls that included a stall. */
   readonly #gapsMs: number[] = [];
 
-  /** The time since the replicas started, as the trace has it. */
+  /** The time since the replicas started, as recorded in the trace. */
   get now(): number {
     return this.#now;
   }

@@ -1,4 +1,4 @@
-// The protocol of the replicas under test. Steps are written for the course's; any other is translated to that.
+// The protocol of the replicas under test. Steps use the course's protocol, and other protocols are translated to it.
 import type { Prng } from "../../base/index.ts";
 import { type CourseAddress, clientIds, replicaIds } from "../protocol.ts";
 import { randomKey, randomMid } from "../runner/config/schedule.ts";
@@ -9,20 +9,20 @@ import type { RequestTexts } from "./step-client.ts";
 /** Every step has this many replicas, as the course's configs do. */
 export const STEP_REPLICAS = 5;
 
-/** Everything in which the steps differ between protocols. */
+/** The protocol-specific settings and behavior of the steps. */
 export interface StepProtocol {
   readonly replicas: readonly CourseAddress[];
   readonly clients: readonly CourseAddress[];
-  /** The minimum time that a connected majority gets to make progress. */
+  /** The minimum progress timeout for a connected majority. */
   readonly progressMs: number;
-  /** Whether the course's grader will judge these replicas, so that its limits matter. */
+  /** Whether the limits of the course's grader apply to these replicas. */
   readonly isGraded: boolean;
   requestTexts(random: Prng): RequestTexts;
-  /** The translator for one attempt on processes. Without it, replicas speak the course's protocol over UDP. */
+  /** Creates the translator for one attempt. If absent, the replicas use the course's protocol over UDP. */
   newLines?(): LineProtocol;
-  /** A step with this protocol's name and texts. */
+  /** Returns the step with its name and texts adapted to this protocol. */
   adapt(step: Step): Step;
-  /** Sentences about the course's replicas, in this protocol's words. Empty if none of them applies. */
+  /** Translates sentences to this protocol's terminology. Returns "" if none of them applies to this protocol. */
   reword(text: string): string;
 }
 

@@ -1,4 +1,4 @@
-// The result of a step, as reports hold it. It has plain JSON values only.
+// The result of a step, as stored in reports. It contains only plain JSON values.
 
 import type { Attempt } from "./attempt.ts";
 import type { StepVerdict } from "./judgement.ts";
@@ -8,7 +8,7 @@ import type { Step } from "./step.ts";
 export interface RecordedAttempt extends Attempt {
   /** The first exception that a replica printed, as a sentence. */
   readonly exception: string | undefined;
-  /** Where its logs and its trace are. */
+  /** The directory of the attempt's logs and trace. */
   readonly directory: string;
   readonly durationMs: number;
 }
@@ -16,20 +16,20 @@ export interface RecordedAttempt extends Attempt {
 /** A step that has run. */
 export interface JudgedStep extends Omit<Step, "run"> {
   readonly verdict: StepVerdict;
-  /** The attempt that shows the verdict. */
+  /** The attempt that determined the verdict. */
   readonly attempt: RecordedAttempt;
-  /** The attempts that decided nothing, or that it repeated. */
+  /** The remaining attempts, which were inconclusive or had the same outcome. */
   readonly otherAttempts: readonly RecordedAttempt[];
   /** The command that runs this step again. */
   readonly replay: string;
 }
 
-/** A step after the first failure. */
+/** A step that was skipped because an earlier step failed. */
 export interface SkippedStep extends Pick<Step, "name" | "summary"> {
   readonly verdict: "not-run";
 }
 
-/** A step whose rule the replicas' protocol doesn't have. */
+/** A step that does not apply to the replicas' protocol. */
 export interface InapplicableStep extends Pick<Step, "name" | "summary"> {
   readonly verdict: "not-applicable";
   readonly reason: string;
@@ -42,7 +42,7 @@ export function isJudged(result: StepResult): result is JudgedStep {
   return result.verdict !== "not-run" && result.verdict !== "not-applicable";
 }
 
-/** The time of all attempts at a step. */
+/** Returns the total duration of all attempts at a step. */
 export function durationMsOf(result: StepResult): number {
   if (!isJudged(result)) return 0;
   return [result.attempt, ...result.otherAttempts].reduce((sum, { durationMs }) => sum + durationMs, 0);

@@ -1,5 +1,5 @@
-// One attempt at a step, as a pure state machine. It takes the place of a config's world at the same hosts, and uses
-// the same fleet and network. A script decides what happens, instead of a schedule.
+// One attempt at a step, as a pure state machine. It uses the same hosts, fleet and network as CourseWorld, which runs
+// the test configs, but is driven by a script instead of a schedule.
 import { assert, Prng, type Steps, unreachable } from "../../base/index.ts";
 import { durationText } from "../../lab/explain/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
@@ -23,7 +23,7 @@ import { Traffic } from "./traffic.ts";
 /** Ten times the course's limit for a whole config. It bounds the trace of replicas that answer each other forever. */
 const DATAGRAMS_MAX = 200_000;
 
-/** A new leader may well repeat the last answers of its predecessor, but not this many. */
+/** The number of duplicate responses that triggers a note. A new leader may legitimately repeat a few. */
 const DUPLICATES_NOTED = 200;
 
 const HIDDEN_VALUES =
@@ -35,13 +35,13 @@ export interface StepWorldOptions extends WorldObservers {
   readonly seed: string;
   /** The number of the attempt. Default: 1. */
   readonly attempt?: number;
-  /** Asked at every tick. A cancelled attempt ends as not staged. */
+  /** Called on every tick. A cancelled attempt ends as not staged. */
   readonly isCancelled?: () => boolean;
-  /** Says why a leader may have gone unnoticed, if one may have. A lack of progress is then not staged. */
+  /** Returns a reason if a leader may have gone undetected. A lack of progress then counts as not staged. */
   readonly doubt?: () => string | undefined;
 }
 
-/** The world of one attempt. */
+/** Relays the replicas' messages and runs the step's script, for one attempt. */
 export class StepWorld<Packet> implements HostedWorld<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly counts = new Counts();
@@ -131,7 +131,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     this.verdicts.add(remark);
   }
 
-  /** The record of the attempt as its script saw it. It must have finished. */
+  /** Returns the script's result, before the trace is reviewed. The attempt must have finished. */
   attempt(): Attempt {
     assert(this.#end !== undefined, "the attempt has finished");
     const { reachedTest, staged } = this.#cluster;
@@ -150,7 +150,9 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     };
   }
 
-  /** The record of the finished attempt, judged by its trace too. The trace gets the result, at the time `now()`. */
+  /**
+   * Reviews the finished attempt against its trace, and returns the result. Findings are traced at the time `now()`.
+   */
   *reviewing(trace: readonly TraceEvent[], now: () => number): Steps<Attempt> {
     const unreviewed = this.attempt();
     const attempt = yield* reviewing(this.#step, unreviewed, trace);

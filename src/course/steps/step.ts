@@ -1,30 +1,30 @@
-// A step of the course: one situation, staged on purpose, that tests about one rule of Raft.
+// A step of the course: a short test that sets up (stages) one scenario to check one rule of Raft.
 import type { Attempt, Outcome, Script } from "./attempt.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** One step. Its texts are whole sentences for a student, and contain no solution code. */
 export interface Step {
-  /** Stable: commands and reports use it. */
+  /** The name used in commands and reports. It must not change. */
   readonly name: string;
   /** The step's line in the checklist. */
   readonly summary: string;
   /** The rule under test, with its section of the Raft paper. */
   readonly rule: string;
-  /** The outcomes to which a breach of the rule leads. The report of any other says that it may have another cause. */
+  /** The typical outcomes of violating the rule. For other outcomes, the report warns that the cause may differ. */
   readonly symptoms: readonly Outcome[];
-  /** What to write next. */
+  /** Tells the student what to implement next. */
   readonly advice: string;
-  /** The way in which the step demands more than the course's grader, if it does. */
+  /** Explains how the step is stricter than the course's grader, if it is. */
   readonly stricter?: string;
   /** The playground's lesson on the rule. */
   readonly lesson?: string;
-  /** More attempts than the usual five, for a situation that depends on the order of timeouts. */
+  /** The maximum number of attempts. Default: 5. Raise it if the scenario depends on the order of timeouts. */
   readonly attemptsMax?: number;
   /** The protocol to which its texts are adapted. Default: the course's. */
   readonly protocol?: "maelstrom";
-  /** The reason why that protocol has no such rule. The step then doesn't run. */
+  /** If set, the step is skipped, and this text explains why it does not apply to the protocol. */
   readonly notApplicable?: string;
-  /** Stages the situation on five fresh replicas. The step passes if this returns, and must have called `beginTest`. */
+  /** Runs the scenario on five fresh replicas. It must call `beginTest`. The step passes if the script returns. */
   run(cluster: Cluster): Script;
 }
 
@@ -46,7 +46,7 @@ export function hasSymptom({ symptoms }: Pick<Step, "symptoms">, { outcome, proo
   return symptoms.includes(outcome) || (mayHaveBeenStuck && symptoms.includes("stuck"));
 }
 
-/** The step's advice for a failure in its own situation. */
+/** Returns the step's advice, with a caveat if the failure is not typical of the step's rule. */
 export function adviceAfter(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
   const { advice } = step;
   if (hasSymptom(step, attempt)) return advice;

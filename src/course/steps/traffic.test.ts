@@ -1,10 +1,10 @@
-// Campaigns and heartbeats are distinguished under each habit of naming the leader.
+// Tests that Traffic distinguishes elections from heartbeats, however the replicas fill in the `leader` field.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../protocol.ts";
 import { Traffic } from "./traffic.ts";
 
-/** 0000 wins with these types of message, all name it, and it sends one more heartbeat. */
+/** Simulates the election of 0000 and one heartbeat, with the given message types and `leader` fields. */
 function elected({ ask, askNames, beat, beatNames }: Record<"ask" | "askNames" | "beat" | "beatNames", string>) {
   const ids = replicaIds(5);
   const traffic = new Traffic(ids);

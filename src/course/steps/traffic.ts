@@ -1,29 +1,29 @@
-// Observations of the messages between replicas that hold in every dialect.
+// Infers elections and replication from the messages between replicas, regardless of their format.
 //
-// The course prescribes only `src`, `dst`, `leader` and `type`. That is enough to follow an election: only candidates
-// and leaders send a *round*, a message of one type to most of their peers at once. A round whose `leader` is its
-// sender comes from a leader, and any other from a candidate.
+// The course specifies only `src`, `dst`, `leader` and `type`. That is enough to follow an election, because only
+// candidates and leaders send a *round*: messages of one type to most of their peers at once. If the `leader` field is
+// the sender, the round comes from a leader. Otherwise it comes from a candidate.
 //
-// Two habits need the `type` as well. Some candidates name themselves: their type is that of the run's first round, or
-// is named after elections. Some leaders name no one in their heartbeats: their type is learned while they are
-// accepted.
+// Two cases also require the `type`. Some candidates set `leader` to themselves; their requests are recognized by an
+// election-related type, or by the type of the run's first round. Some leaders set `leader` to FFFF in heartbeats;
+// their heartbeat type is learned while the other replicas follow them.
 import { BROADCAST, type CourseAddress, type Envelope, NO_LEADER, type PeerDatagram } from "../protocol.ts";
 
-/** What one replica has sent to its peers so far, lost messages included. */
+/** Counts the messages that one replica has sent to its peers, including lost messages. */
 export interface Activity {
   messages: number;
   /** Rounds as a candidate. A pre-vote and the vote that follows it count as one. */
   campaigns: number;
   /** Rounds as a leader. */
   heartbeats: number;
-  /** Whether its last round was a leader's. A deposed leader sends no round, so this can outlast its leadership. */
+  /** Whether it sent its last round as a leader. This can remain true after it is deposed, as followers send none. */
   ledLast: boolean;
 }
 
 interface Sender extends Activity {
   campaignedAt: number;
   readonly messagesByType: Map<string, number>;
-  /** When it last addressed each peer, by `leader` and `type` of the message, since its last such round. */
+  /** The last send time for each peer in the current, incomplete round, keyed by the message's `leader` and `type`. */
   readonly addressed: Map<string, Map<CourseAddress, number>>;
 }
 
@@ -41,7 +41,7 @@ interface Recorded {
   readonly texts: string[];
 }
 
-/** A random value of this length shows in the size of a message, even if that is compressed. */
+/** A random value of this length is detectable from the size of a message, even if the message is compressed. */
 export const LARGE_VALUE_LENGTH = 4000;
 const LARGE_MESSAGE_BYTES = 3000;
 
@@ -72,19 +72,19 @@ export class Traffic {
   readonly #tracked: Tracked[] = [];
   #recorded: Recorded | undefined;
   #firstRound: { readonly type: string; readonly namesSender: boolean } | undefined;
-  /** The replicas that have led, the one that began last first. */
+  /** The replicas that have been the leader, most recently elected first. */
   #leaders: readonly CourseAddress[] = [];
 
   constructor(ids: readonly CourseAddress[]) {
     this.#ids = ids;
   }
 
-  /** Takes the `leader` field of any message, an answer to a client included. */
+  /** Records the `leader` field of any message, including a response to a client. */
   hearLeader(from: CourseAddress, leader: CourseAddress): void {
     if (leader !== NO_LEADER) this.#named.set(from, leader);
   }
 
-  /** Takes a message to other replicas. */
+  /** Records a message to other replicas. */
   hear(from: CourseAddress, { message, bytes }: { message: PeerDatagram; bytes: number }, now: number): void {
     const peers = this.#ids.filter((id) => id !== from && (message.dst === BROADCAST || message.dst === id));
     const sender = this.#sender(from);
@@ -118,7 +118,7 @@ export class Traffic {
     return totals;
   }
 
-  /** The leader that a replica has named last, since `forgetNames`. */
+  /** Returns the leader that a replica most recently reported, since the last `forgetNames`. */
   namedBy(id: CourseAddress): CourseAddress | undefined {
     return this.#named.get(id);
   }
@@ -127,12 +127,12 @@ export class Traffic {
     this.#named.clear();
   }
 
-  /** The one of `among` that all of them name. */
+  /** Returns the replica in `among` that all of them report as the leader. */
   agreedLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
     return among.find((leader) => among.every((id) => this.namedBy(id) === leader));
   }
 
-  /** The one of `among` that began to lead last, and has named no other leader since. */
+  /** Returns the most recent leader in `among` that has not reported another leader since. */
   latestLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
     return this.#leaders.find(
       (id) => among.includes(id) && this.#sender(id).ledLast && (this.namedBy(id) ?? id) === id,
@@ -148,19 +148,20 @@ export class Traffic {
   isFromLeader(from: CourseAddress, { leader, type }: Envelope): boolean {
     const first = type === this.#firstRound?.type ? this.#firstRound : undefined;
     if (leader !== from) return leader === NO_LEADER && first === undefined && this.#leaderTypes.has(type);
-    // The first type may also be the only one. A deposed leader may name itself, although the first candidate didn't.
+    // The first round's type normally marks vote requests, but some replicas use one type for all messages. A deposed
+    // leader may still name itself in its vote requests, even if the first candidate did not.
     const isFirstCandidates = first !== undefined && (first.namesSender || this.#leaderTypes.size > 0);
     return this.#leaderTypes.has(type) || !(isFirstCandidates || ELECTION_TYPE.test(type));
   }
 
-  /** Returns a set that grows by each replica to which `from` sends `value`, whether or not the message arrives. */
+  /** Returns a live set of the replicas to which `from` sends `value`, whether or not the message arrives. */
   track(from: CourseAddress, value: string): ReadonlySet<CourseAddress> {
     const sentTo = new Set<CourseAddress>();
     this.#tracked.push({ from, value, sentTo });
     return sentTo;
   }
 
-  /** Returns a list that grows by the text of each message on one link, until the next call. */
+  /** Returns a live list of the JSON messages on one link. Recording stops at the next call. */
   record(link: { readonly from: CourseAddress; readonly to: CourseAddress }): readonly string[] {
     this.#recorded = { ...link, texts: [] };
     return this.#recorded.texts;

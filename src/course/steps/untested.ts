@@ -1,13 +1,13 @@
-// The limits of a full pass. The manual has the same sentences, and a test compares them.
+// Describes what remains untested after all steps pass. A test checks that the manual lists the same mistakes.
 
-/** What no step stages. */
+/** The scenarios that no step covers. */
 export const NEVER_STAGED =
   "No step restarts a replica, changes the members, or takes a snapshot. The configs measure messages and latency.";
 
 /** The part of Maelstrom's workload that no step uses. */
 export const NEVER_SENT = "No step sends a `cas` request.";
 
-/** Mistakes with which a replica can get through all steps without a failure. */
+/** Known bugs that no step detects. */
 export const KNOWN_TO_PASS: readonly string[] = [
   "Followers campaign while their leader is healthy, but the leader ignores them.",
   "A follower checks its election timer only when a message arrives, but a candidate's timer works.",

@@ -1,4 +1,4 @@
-// The steps on what clients get while the leader changes (§8).
+// Steps that test client requests during a leader change (§8).
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
@@ -11,10 +11,10 @@ import { BATCH_MS, REACTION_MS, TIMER_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk, type Request } from "../step-client.ts";
 
-/** The time that a replica gets for a wrong answer. A correct one may stay silent. */
+/** How long to wait for an incorrect response. A correct replica may not respond at all. */
 const ANSWER_MS = 500;
 
-/** A leader without a majority may step down at about the time at which it is replaced, so that race is repeated. */
+/** How often to replace the leader. An isolated leader may step down just as it is replaced, which hides the bug. */
 const REPLACEMENTS = 3;
 
 const HOLD =
@@ -90,7 +90,7 @@ export const heldRequests: Step = {
     cluster.describe("The others elected a leader. The network was healed, and other puts went on.");
     cluster.beginTest();
     yield* requireAnswers(cluster, held);
-    // An "ok" for a put whose entry was replaced shows here.
+    // Detects an "ok" for a put whose entry was overwritten.
     yield* readAfterPut(cluster, [request].filter(isOk));
   },
 };
@@ -149,7 +149,7 @@ export const readOldLeader: Step = {
   },
 };
 
-/** Sends other puts until each of the requests has an answer of any type. */
+/** Keeps sending puts until each of `requests` has a response of any type. */
 function* requireAnswers(cluster: Cluster, requests: readonly Request[]): Script {
   const unanswered = () => requests.find(({ answer }) => answer === undefined);
   const elapsedMs = cluster.clock.stopwatch();
@@ -162,7 +162,7 @@ function* requireAnswers(cluster: Cluster, requests: readonly Request[]): Script
     stuck(`After ${durationText(elapsedMs())}, the ${dropped.type} at ${dropped.to} still had no answer.`);
 }
 
-/** Cuts a replica off, overwrites `key` without it, asks it for the key, and heals the network. */
+/** Isolates a replica, overwrites `key` on the others, reads the key from that replica, and heals the network. */
 function* readOverwritten(
   cluster: Cluster,
   { role, replica, key }: { role: string; replica: CourseAddress; key: string },

@@ -12,10 +12,10 @@ import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
 import { containsValue } from "../traffic.ts";
 
-/** A leader that is silent for this long sends no heartbeats while idle. */
+/** How long to wait for the heartbeats of an idle leader. */
 const IDLE_MS = 4000;
 
-/** A busy machine can depose a leader, but hardly this many in a row. */
+/** Machine load can cause a leader change, but is unlikely to cause this many in a row. */
 const LEADERS_MAX = 4;
 
 export const hello: Step = {
@@ -122,7 +122,7 @@ export const followerTimer: Step = {
     cluster.kill(leader);
     cluster.describe(`The leader ${leader} was killed, and no client sent a request.`);
     cluster.beginTest();
-    // The last replies to the leader may be broadcasts, which look like campaigns.
+    // The last replies to the leader may be broadcasts, which look like vote requests.
     yield* cluster.sleep(ROUND_TRIP_MS);
     const campaigns = cluster.traffic.count("campaigns");
     const timeoutMs = cluster.timeoutMs / 2;
@@ -287,7 +287,10 @@ function watchHeartbeats(cluster: Cluster, leader: CourseAddress): () => Group {
   return () => followers.filter(({ heartbeats }) => heartbeats < 2).map(({ id }) => id);
 }
 
-/** Holds the leader's next message to each follower, and loses all else to or from it. Returns those followers. */
+/**
+ * Delays the leader's next message to each follower, and drops all other messages to or from the leader. Returns a live
+ * set of the followers that have a delayed message.
+ */
 function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<CourseAddress> {
   const heldFor = new Set<CourseAddress>();
   cluster.intercept(({ from, to, message }) => {
@@ -299,7 +302,7 @@ function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<Cour
   return heldFor;
 }
 
-/** A cluster may be silent while idle, if its timers run as soon as a client waits. */
+/** Checks that timers fire while a client request is pending. If they do, the cluster may be silent while idle. */
 function* requireTimers(cluster: Cluster, silence: string): Script {
   cluster.connect();
   for (const id of cluster.running) cluster.client.put(id);

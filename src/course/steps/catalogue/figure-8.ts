@@ -1,10 +1,12 @@
-// The step on the commit rule (§5.4.2). The replicas are named as in Figure 8 of the paper.
+// The step that tests the commit rule (§5.4.2). The replicas are named as in Figure 8 of the paper.
 //
-// A leader without the rule shows its mistake only if an old entry reaches a majority before any entry of its own term.
-// Most leaders append an empty entry at once, so the old entries must fill more than one append. The step can't know a
-// replica's limit in advance. It strands 120 entries, and watches the appends that spread them. If one append held them
-// all, it starts again with more, before it has killed any replica. It strands no more than would fit into one
-// datagram, so a replica without a limit gets a note instead of an append that it can't send.
+// A violation is visible only if an old entry reaches a majority before any entry from the leader's own term. Most
+// leaders append a no-op entry immediately, so the old entries must span more than one AppendEntries request.
+//
+// The step does not know the replica's batch limit. It creates 120 stranded entries (entries that an isolated leader
+// cannot commit), and watches how they are replicated later. If they fit into one request, the step starts over with
+// more entries, before it has killed any replica. It never creates more than fit into one datagram, so a replica
+// without a batch limit gets a note instead of failing to send an oversized message.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
@@ -25,7 +27,7 @@ const ENTRIES = { first: 120, max: 720 };
 /** A socket's default buffer holds this many requests, even if the replica reads none meanwhile. */
 const BURST_PUTS = 120;
 
-/** The factor by which that number grows. Less than the minimum would not show in the size of an append. */
+/** The factor by which each round adds entries. A factor below the minimum would not be visible in message sizes. */
 const GROWTH = { min: 1.25, max: 3 };
 
 /** A datagram's 65,507 bytes, less a margin for indexes that get longer. */
@@ -34,13 +36,13 @@ const APPEND_BYTES_MAX = 64_000;
 /** The situation after (c) of the figure: S1 has sent its old entries to S3. */
 interface Spread extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
   readonly total: number;
-  /** The stranded puts that S1 was seen to have in its log. */
+  /** The stranded puts that S1 is known to have in its log. */
   readonly appended: readonly TrackedPut[];
-  /** Whether more puts would make its log longer. A leader with one batch in flight appends no more. */
+  /** Whether more puts would extend S1's log. Some leaders stop appending while a batch is in flight. */
   readonly canGrow: boolean;
   /** Whether `appended` has every stranded put. */
   readonly isComplete: boolean;
-  /** The messages of S1 to S3. */
+  /** The messages from S1 to S3. */
   readonly appends: readonly string[];
 }
 
@@ -58,7 +60,7 @@ export const figure8: Step = {
   lesson: "figure-8",
   *run(cluster) {
     const { key, ...first } = yield* startServing(cluster);
-    // Maelstrom's nodes need neither a limit nor fast backtracking, so a longer log might only stall them.
+    // Maelstrom's nodes need neither a batch limit nor fast backtracking, so a longer log might only stall them.
     const entriesMax = this.protocol === "maelstrom" ? ENTRIES.first : ENTRIES.max;
     let roles: Roles = first;
     let earlier: Spread | undefined;
@@ -105,7 +107,8 @@ function* stageUntilSpread(
 }
 
 /**
- * As `strandPuts`, at the pace of the leader. Returns the puts of the first burst, and the last of each further one.
+ * Like `strandPuts`, but sends the puts in bursts so that the leader can keep up. Returns all puts of the first burst,
+ * and the last put of each later burst.
  */
 function* strandInBursts(
   cluster: Cluster,
@@ -113,7 +116,7 @@ function* strandInBursts(
 ): Script<TrackedPut[]> {
   const { client, traffic } = cluster;
   const puts = yield* strandPuts(cluster, { leader, follower, total: BURST_PUTS, key });
-  // The others must elect no leader yet.
+  // Keep the other replicas from electing a leader for now.
   cluster.connect([leader, follower]);
   for (let sent = BURST_PUTS; ; sent += BURST_PUTS) {
     if (!traffic.showsValues) yield* cluster.sleep(2 * ROUND_TRIP_MS);
@@ -136,7 +139,7 @@ function* finish(
   crash(cluster, s1);
   cluster.kill(s2);
   cluster.describe(`Then ${s1} and ${s2} were killed.`);
-  // A successor may hold a get for a long time, while it is unsure whether the dead leader has answered its key's put.
+  // A new leader may delay a get for a long time if it cannot tell whether the old leader acknowledged the key's put.
   cluster.timeoutMs *= 2;
   const hasWon = yield* challenge(cluster, s5, [{ key }]);
   if (hasWon || isSplit) return;
@@ -149,7 +152,7 @@ function* finish(
   );
 }
 
-/** Whether the old entries are known to have needed several appends, so that the first had no entry of the new term. */
+/** Whether the old entries are known to span several appends, so that the first had no entry from the new term. */
 function wasSplit({ traffic }: Cluster, spread: Spread, earlier: Spread | undefined): boolean {
   if (traffic.showsValues) {
     const [first, last] = [spread.appended[0], spread.appended.at(-1)];
@@ -157,7 +160,8 @@ function wasSplit({ traffic }: Cluster, spread: Spread, earlier: Spread | undefi
     const withFirst = spread.appends.filter((text) => containsValue(text, first.request.value));
     return withFirst.length > 0 && !withFirst.some((text) => containsValue(text, last.request.value));
   }
-  // Encoded appends have reached their limit if they did not grow with the entries. The one large value doesn't grow.
+  // The entries are encoded, so compare sizes: appends have reached the batch limit if they did not grow in proportion
+  // to the number of entries. The single large value is excluded, because its size is constant.
   if (earlier === undefined) return false;
   const [before, now] = [largestLength(earlier), largestLength(spread)];
   return now < Math.max(1.1 * before, (spread.total / earlier.total) * (before - 2 * LARGE_VALUE_LENGTH));
@@ -167,7 +171,7 @@ function largestLength({ appends }: Spread): number {
   return appends.reduce((largest, { length }) => Math.max(largest, length), 0);
 }
 
-/** Lets `among` elect a leader, and loses everything that it sends as the leader, until `stopIntercepting`. */
+/** Lets `among` elect a leader, and drops every message that it sends as the leader, until `stopIntercepting`. */
 function* electWithoutReplicating(cluster: Cluster, among: Group): Script<CourseAddress> {
   const { traffic } = cluster;
   cluster.intercept(({ from, message }) =>
@@ -179,7 +183,7 @@ function* electWithoutReplicating(cluster: Cluster, among: Group): Script<Course
   return leader;
 }
 
-/** Lets the leader replicate until it shows a client that the put of `key` is committed, or has declined to. */
+/** Lets the leader replicate its old entries, and gives it the chance to report the put of `key` as committed. */
 function* spreadOldEntries(
   cluster: Cluster,
   situation: { leader: CourseAddress; follower: CourseAddress; stranded: readonly TrackedPut[]; key: string },

@@ -1,4 +1,4 @@
-// The order of the steps. Each needs the rules of those before it, and about one more.
+// The list of steps. Each step depends on the rules of the earlier steps, and adds about one new rule.
 import type { Step } from "../step.ts";
 import { heldRequests, noLeader, readNewLeader, readOldLeader } from "./clients.ts";
 import {

@@ -1,4 +1,4 @@
-// The steps in which an append, or the reply to one, arrives after newer messages (§5.3, §5.5).
+// Steps in which an AppendEntries request or reply arrives after newer messages (§5.3, §5.5).
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, wrong } from "../attempt.ts";
@@ -12,7 +12,7 @@ import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
 
-/** More entries than two elections and a few puts add, so that the old reply's index is above the last put's. */
+/** Exceeds the entries added by two elections and a few puts, so that the stale reply's index covers the last put. */
 const STRANDED_PUTS = 30;
 
 export const lateAppend: Step = {
@@ -104,8 +104,8 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
 }
 
 /**
- * Delays one follower's confirmation of entries that are replaced later. When their leader leads again, that reply and
- * a second follower would make a majority for a new entry at one of those indexes.
+ * Delays one follower's acknowledgement of entries that are later overwritten. When the same leader is re-elected,
+ * counting that stale reply and one other follower would wrongly commit a new entry at one of those indexes.
  */
 function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): Script {
   const [late, ...majority] = followers;
@@ -125,7 +125,7 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
   cluster.kill(late);
   cluster.describe(`The last replies of ${late} were delayed, and it was killed.`);
 
-  // Neither may campaign with its longer log, or the step would depend on the rule of older-log.
+  // Keep the old leader from campaigning with its longer log, or this step would depend on the rule of `older-log`.
   cluster.pause([leader]);
   yield* put(cluster, { among: majority });
   const successor = yield* findLeader(cluster, majority);

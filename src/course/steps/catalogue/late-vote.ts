@@ -1,8 +1,8 @@
-// The step on votes that arrive late, or twice (§5.2).
+// The step that tests delayed and duplicated votes (§5.2).
 //
-// A step can't read terms, and a candidate may repeat its request within a term. So a second round of requests doesn't
-// prove that the held votes are old. The candidate first has to follow another leader: its next campaign then has a
-// higher term than any vote that it was granted before.
+// A step cannot read terms, and a candidate may resend its vote request within a term, so a second round of requests
+// does not prove that the delayed votes are stale. The step therefore makes the candidate follow another leader first.
+// The candidate's next election then has a higher term than any vote that it was granted before.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, wrong } from "../attempt.ts";
@@ -40,7 +40,7 @@ export const lateVote: Step = {
   },
 };
 
-/** Lets the voters answer a candidate that is two terms ahead, as in `campaignFirst`, and holds their answers. */
+/** Lets the voters reply to a candidate that is two terms ahead, as in `campaignFirst`, and delays their replies. */
 function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): Script {
   const heldFrom = new Set<CourseAddress>();
   cluster.connect();
@@ -59,7 +59,7 @@ function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): 
   yield* cluster.sleep(ROUND_TRIP_MS);
 }
 
-/** Returns a leader among the voters that all replicas name. The held messages stay held. */
+/** Elects one of the voters, and returns it once all replicas follow it. The delayed votes remain undelivered. */
 function* electAnother(cluster: Cluster, candidate: CourseAddress, voters: Group): Script<CourseAddress> {
   cluster.pause([candidate]);
   cluster.cutOff(candidate);
@@ -74,7 +74,7 @@ function* electAnother(cluster: Cluster, candidate: CourseAddress, voters: Group
   return leader;
 }
 
-/** Isolates the candidate, and gives it the held votes in its next campaign. */
+/** Isolates the candidate, and delivers the delayed votes during its next election. */
 function* deliverOldVotes(cluster: Cluster, candidate: CourseAddress, partner: CourseAddress): Script {
   const hasWon = () => cluster.traffic.of(candidate).ledLast;
   cluster.intercept(({ from, to }) => (from === candidate || to === candidate ? "lose" : "pass"));

@@ -1,8 +1,8 @@
-// The step on two candidates in one term (§5.2).
+// The step that tests two candidates in the same term (§5.2).
 //
-// Two followers that time out once each are in the same term. The first asks the other two followers, and wins. The
-// second asks the same two, the first candidate and the old leader. Only the old leader has a vote left for it, so it
-// wins only if a replica votes twice. Two leaders of one term then give a client different answers.
+// Two followers that each time out once are in the same term. The first candidate requests votes from the other two
+// followers, and wins. The second requests votes from all replicas, but only the old leader has not voted yet. So the
+// second candidate wins only if a replica votes twice. The two leaders then give a client inconsistent responses.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
@@ -51,7 +51,7 @@ export const oneVote: Step = {
 function* holdTwoCampaigns(cluster: Cluster, old: CourseAddress): Script<Election> {
   const followers = cluster.except(old);
   cluster.intercept(({ from }) => (from === old ? "lose" : "hold"));
-  // The last replies to the leader may be broadcasts, which look like campaigns.
+  // The last replies to the leader may be broadcasts, which look like vote requests.
   yield* cluster.sleep(ROUND_TRIP_MS);
   const firstOnLink = new Map<string, string>();
   const changedRequest = new Set<CourseAddress>();
@@ -85,8 +85,9 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   const hasWon = (id: CourseAddress) => traffic.of(id).ledLast;
   const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
   cluster.connect([first, second, ...voters], [second, old]);
-  // With pre-vote, both candidates ask again. The second must not hear the first one's real request, only its reply.
-  // Its own real request waits, ahead of the winner's first heartbeat.
+  // With pre-vote, both candidates now send their real vote requests. The second candidate must receive the first one's
+  // pre-vote reply, but not its real request. The second candidate's real request is delayed, and delivered just before
+  // the winner's first heartbeat.
   let messagesToSecond = 0;
   cluster.intercept(({ from, to, message }) => {
     if (from === second || traffic.isFromLeader(from, message)) return "hold";

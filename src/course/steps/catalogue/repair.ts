@@ -15,7 +15,7 @@ import { isOk, type Request } from "../step-client.ts";
 /** With keys, values and MIDs as in the course, this many entries exceed a datagram's 65,507 bytes. */
 const MANY_PUTS = 700;
 
-/** A leader that collects puts for a long time gets the larger number at once. */
+/** The number of puts to send at once. A leader with a long batching delay is sent the larger number. */
 const CONCURRENT_PUTS = { usual: 14, batching: 50 };
 
 export const catchUp: Step = {
@@ -38,7 +38,7 @@ export const catchUp: Step = {
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
     cluster.describe("The others acknowledged five puts.");
     const leader = yield* findLeader(cluster, among);
-    // The leader stays alive as a voter without entries of the next term: even a log with a gap wins its vote.
+    // Keep the old leader as a voter. It has no entries from the next term, so it votes even for a log with a gap.
     const majority = cluster.except(leader, absent);
     cluster.connect(majority);
     cluster.describe(
@@ -128,7 +128,7 @@ export const conflict: Step = {
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 5, among))];
     const leader = yield* findLeader(cluster, among);
     cluster.describe(`The other three elected ${leader}, and acknowledged six puts.`);
-    // This leader would begin exactly where the logs diverge. Its successor has to find that place.
+    // This leader's nextIndex is exactly where the logs diverge. Force a new leader, which must search for that index.
     const others = among.filter((id) => id !== leader);
     cluster.connect([old, ...others]);
     cluster.describe(
@@ -141,7 +141,7 @@ export const conflict: Step = {
     const [get] = yield* read(cluster, [{ key: otherKey }]);
     const shown = stranded.find(({ request }) => request.value === get?.answer?.value);
     if (shown === undefined) return;
-    // That is right only if the put was proposed again, and then the others have it too.
+    // This is correct only if the put was proposed again, in which case the other replicas have it too.
     cluster.kill(old);
     cluster.heal();
     cluster.describe(`${old} returned the value of a put from the time in which it was cut off. It was then killed.`);
@@ -149,7 +149,7 @@ export const conflict: Step = {
   },
 };
 
-/** Commits a put with a `majority` that needs `replica`. Then makes that replica the leader, and reads its store. */
+/** Commits a put on a `majority` that includes `replica`, makes that replica the leader, and reads the keys from it. */
 function* readAt(
   cluster: Cluster,
   { replica, majority, puts }: { replica: CourseAddress; majority: Group; puts: readonly Request[] },
@@ -160,7 +160,7 @@ function* readAt(
   confirm(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
 }
 
-/** Sends one put, and loses its first appends or the replies to them. It must be answered without another request. */
+/** Sends one put, and drops its first appends or their replies. The put must complete without any further request. */
 function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Script<Request> {
   yield* settle(cluster);
   const leader = yield* findLeader(cluster);

@@ -1,4 +1,4 @@
-// The steps from a store on the leader to a log on a majority.
+// Steps that progress from a key-value store on the leader to a log that is replicated on a majority.
 import { listText } from "../../../lab/explain/index.ts";
 import { confirm, wrong } from "../attempt.ts";
 import { trackPut } from "../staging/entries.ts";
@@ -9,7 +9,7 @@ import { BATCH_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
 
-/** The time for a leader to count the same follower several times. */
+/** Long enough for a buggy leader to count the same follower's acknowledgement several times. */
 const RECOUNT_MS = 1000;
 
 export const store: Step = {

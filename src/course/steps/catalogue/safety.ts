@@ -1,4 +1,4 @@
-// The steps in which a wrong election loses an acknowledged put (§5.4.1).
+// Steps that test the election restriction, without which an election can lose an acknowledged put (§5.4.1).
 import { count } from "../../../lab/explain/index.ts";
 import { confirm } from "../attempt.ts";
 import { countAppended, strandPuts } from "../staging/entries.ts";

@@ -1,11 +1,11 @@
-// The leader that each Maelstrom node follows, inferred from terms and appends.
+// Infers which leader each Maelstrom node follows, from terms and AppendEntries requests (appends).
 //
-// The course's messages name their sender's leader, and the steps rely on that. Maelstrom's don't, so this file
-// supplies the name. A node that sends an append leads. A node follows the sender of the last append that reached it,
-// unless it has shown a higher term. It follows no leader once it asks for votes, or shows a higher term.
+// The steps rely on the `leader` field of the course's messages, which Maelstrom's messages lack. A node that sends an
+// append is a leader. A node follows the sender of the last append that it received, unless it has already sent a
+// higher term. It stops following a leader when it requests votes or sends a higher term.
 //
-// For example, n1's append of term 2 reaches n3, whose messages now name n1. A delayed append of n0 with term 1 changes
-// nothing. When n3 refuses a vote with term 3, it names no leader until an append of term 3 reaches it.
+// For example, n3 receives an append from n1 in term 2, so its leader is n1. A delayed append from n0 in term 1 changes
+// nothing. After n3 rejects a vote request in term 3, it has no leader until it receives an append in term 3.
 import { listText } from "../../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import { quoted } from "./message.ts";
@@ -18,7 +18,7 @@ interface View {
 
 const NAMES_SHOWN_MAX = 4;
 
-/** The views of one attempt's nodes. */
+/** Tracks the inferred term and leader of each node during one attempt. */
 export class Leadership {
   readonly #views = new Map<CourseAddress, View>();
   /** The last append that reached each node, even if its term seemed too old. */
@@ -27,7 +27,7 @@ export class Leadership {
   /** The highest term of any append. Undefined until an append with a term is seen. */
   #newestTerm: number | undefined;
 
-  /** Takes a message between nodes, and returns the leader that it would name in the course. */
+  /** Records that a node sent a message to a peer, and returns the value for the message's `leader` field. */
   sent(meaning: PeerMeaning, { from, to }: { from: CourseAddress; to: CourseAddress }): CourseAddress {
     const { name, kind, term } = meaning;
     if (kind === "unknown" || (kind === "append" && term === undefined)) this.#unknownNames.add(name);
@@ -36,7 +36,7 @@ export class Leadership {
     return kind === "append" ? from : this.#view(from).leader;
   }
 
-  /** Takes the arrival of a message between nodes. */
+  /** Records that a message between nodes was delivered. */
   delivered({ kind, term }: PeerMeaning, { from, to }: { from: CourseAddress; to: CourseAddress }): void {
     if (kind !== "append") return;
     const view = this.#view(to);
@@ -45,13 +45,15 @@ export class Leadership {
     if (append.term >= view.term) this.#views.set(to, append);
   }
 
-  /** The leader that a node's answer to a client would name. An error is no sign that it follows a deposed one. */
+  /** Returns the `leader` field for a client response. An error does not imply that the node follows a stale leader. */
   namedInAnswer(id: CourseAddress, { isError }: { isError: boolean }): CourseAddress {
     const { term, leader } = this.#view(id);
     return isError && term < (this.#newestTerm ?? 0) ? NO_LEADER : leader;
   }
 
-  /** Says why a leader may have gone unnoticed: no message was recognized as an append, and some not at all. */
+  /**
+   * Returns a warning if a leader may have gone undetected: no append was seen, and some messages were unrecognized.
+   */
   doubt(): string | undefined {
     if (this.#newestTerm !== undefined || this.#unknownNames.size === 0) return undefined;
     const names = listText([...this.#unknownNames].slice(0, NAMES_SHOWN_MAX).map(quoted));
@@ -66,7 +68,7 @@ export class Leadership {
     const shown = term ?? view.term;
     if (kind === "append") return shown < view.term ? view : { term: shown, leader: from };
     if (shown > view.term || (kind === "vote" && shown === view.term)) return { term: shown, leader: NO_LEADER };
-    // The higher term that it showed earlier may have been that of a pre-vote.
+    // The higher term that the node sent earlier may have belonged to a pre-vote.
     const last = this.#lastAppends.get(from);
     return isSuccess && last?.leader === to && last.term === term ? last : view;
   }

@@ -1,8 +1,8 @@
-// The translator between the lines of Maelstrom's nodes and the course's messages, for one attempt.
+// Translates between Maelstrom's JSON lines and the course's messages, for one attempt.
 //
-// The world sees init_ok as a hello, a read as a get, a write as a put, and an error as "fail". A message between nodes
-// reaches its receiver as it was printed, and the world sees a copy with the course's envelope. The run's files show
-// the original messages.
+// StepWorld sees init_ok as a hello, a read as a get, a write as a put, and an error as "fail". A message between nodes
+// is delivered as it was printed, while StepWorld sees a copy with the course's envelope fields. The logs and the trace
+// show the original messages.
 import type { JsonValue, SendEvent, TraceEvent } from "../../../lab/trace/index.ts";
 import {
   BROADCAST,
@@ -30,7 +30,7 @@ interface SentRequest {
   isRead?: boolean;
 }
 
-/** The ids of an attempt. */
+/** The node and client IDs of an attempt. */
 interface Parties {
   readonly nodes: readonly CourseAddress[];
   readonly clients: readonly CourseAddress[];
@@ -39,18 +39,18 @@ interface Parties {
 const INIT = { client: "c0", msgId: 1 };
 const REQUEST_NAMES = { get: "read", put: "write" } as const;
 
-/** Values in a message are looked for down to this depth. */
+/** The maximum nesting depth at which to search a message for values. */
 const DEPTH_MAX = 16;
 
-/** The lines of five nodes. Keys, values and MIDs must be integers in decimal. */
+/** The line protocol for Maelstrom nodes. Keys, values and MIDs must be decimal integers. */
 export class MaelstromLines implements LineProtocol {
   readonly #parties: Parties;
   readonly #leadership = new Leadership();
   readonly #byMid = new Map<string, SentRequest>();
   readonly #writesByValue = new Map<string, SentRequest>();
-  /** The printed body of each message between nodes, by the world's copy. */
+  /** Maps the translated copy of each message between nodes to its original body. */
   readonly #bodies = new WeakMap<object, JsonObject>();
-  /** The request or answer that the trace showed last. Its delivery follows at once. */
+  /** The most recently traced client request or response. Its delivery event follows immediately. */
   #lastOfClient: Pick<SendEvent, "id" | "message"> | undefined;
   #lastId = 0;
 
@@ -108,7 +108,7 @@ export class MaelstromLines implements LineProtocol {
   #parsePeer({ dest, body, hasId }: Message, { line, from }: { line: string; from: CourseAddress }): ParsedLine {
     const meaning = meaningOf(body, from);
     const leader = this.#leadership.sent(meaning, { from, to: dest });
-    // The ids would make the retry of a request look like another request.
+    // Omit the message IDs, which would make a retry look like a different request.
     const { msg_id: _id, in_reply_to: _request, ...fields } = body;
     const message = { ...this.#withTextValues(fields), src: from, dst: dest, leader, type: meaning.name };
     // Parsing and printing the line again could round its numbers.
@@ -152,7 +152,7 @@ export class MaelstromLines implements LineProtocol {
     return { kind: "answer", message: { src: from, dst, leader, MID, ...result } };
   }
 
-  /** Returns a reason if a write now has both a definite error and a read of its value, in either order. */
+  /** Records a response. Returns an error message if a write has both failed definitely and been read, in any order. */
   #noteFirstAnswer(sent: SentRequest, answer: Answer): string | undefined {
     sent.answer = answer;
     const source = answer.type === "ok" ? this.#writesByValue.get(answer.value ?? "") : undefined;
@@ -165,7 +165,7 @@ export class MaelstromLines implements LineProtocol {
     );
   }
 
-  /** The diagnosis finds a put in a message by its value, which is a text in the course. */
+  /** Converts written values to strings, because the diagnosis finds a put in a message by its string value. */
   #withTextValues(object: JsonObject, depth = 0): JsonObject {
     const convert = (value: JsonValue, level: number): JsonValue => {
       if (typeof value === "number") return this.#writesByValue.has(String(value)) ? String(value) : value;

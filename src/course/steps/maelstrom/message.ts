@@ -1,4 +1,4 @@
-// One line of a Maelstrom node: its envelope, and the meaning of an answer to a client.
+// Parses the output lines of a Maelstrom node, and its responses to clients.
 import type { JsonValue } from "../../../lab/trace/index.ts";
 import { isObject, type JsonObject, locateJsonError, parseJson } from "../../protocol.ts";
 
@@ -7,23 +7,23 @@ export interface Message {
   readonly src: string;
   readonly dest: string;
   readonly body: JsonObject;
-  /** Maelstrom's network numbers each message. A proxied one may still have its number. */
+  /** Whether the message has the `id` that Maelstrom's network assigns. A proxied message may still have one. */
   readonly hasId: boolean;
 }
 
-/** The meaning of an answer. A read of a missing key succeeds with the value "". */
+/** A parsed response. A read of a missing key succeeds with the value "". */
 export type Answer =
   | { readonly type: "ok"; readonly value?: string }
   | { readonly type: "fail"; readonly code: number; readonly isDefinite: boolean };
 
 const KEY_DOES_NOT_EXIST = 20;
 
-/** These codes promise that the request never takes effect. All others, such as 0 and 13, leave that open. */
+/** These error codes guarantee that the request has no effect. All others, such as 0 and 13, are indeterminate. */
 const DEFINITE_CODES: ReadonlySet<number> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
 
 const EXCERPT_LENGTH = 80;
 
-/** Returns the message of a line, or the reason why it is none. */
+/** Parses a line. Returns an error message if the line is invalid. */
 export function parseLine(line: string): Message | string {
   const value = parseJson(line);
   if (value === undefined || !isObject(value))
@@ -35,7 +35,7 @@ export function parseLine(line: string): Message | string {
   return { src, dest, body, hasId: id !== undefined };
 }
 
-/** Returns the meaning of the answer to a request of this type, or the reason why it has none. */
+/** Parses the response to a read or write. Returns an error message if the response is invalid. */
 export function parseAnswer(body: JsonObject, request: "read" | "write"): Answer | string {
   const { type, code, value } = body;
   if (type === "error") {
@@ -46,11 +46,11 @@ export function parseAnswer(body: JsonObject, request: "read" | "write"): Answer
   if (type !== `${request}_ok`) return `a ${request} needs ${request}_ok or error as its answer: ${quoted(body)}`;
   if (request === "write") return { type: "ok" };
   if (value === undefined) return `read_ok needs a "value": ${quoted(body)}`;
-  // Maelstrom's checker takes null for a key that was never written.
+  // Maelstrom's checker accepts null as the value of a key that was never written.
   return { type: "ok", value: value === null ? "" : JSON.stringify(value) };
 }
 
-/** The beginning of a value's JSON, as a quotation. */
+/** Formats a value as truncated JSON in backticks. */
 export function quoted(value: JsonValue): string {
   return excerpt(JSON.stringify(value));
 }

@@ -1,10 +1,10 @@
-// The meaning of a message between Maelstrom nodes, read from the names of its type and fields.
+// Classifies messages between Maelstrom nodes by their type and field names.
 import type { JsonValue } from "../../../lab/trace/index.ts";
 import { isObject, type JsonObject } from "../../protocol.ts";
 
 /** What a message says about its sender's role and term. */
 export interface PeerMeaning {
-  /** Its type, with that of a message that it wraps. */
+  /** The message type, followed by the types of any wrapped messages. */
   readonly name: string;
   /** "append" and "vote" are requests. "client" is a proxied request, or its answer. */
   readonly kind: "append" | "vote" | "reply" | "client" | "unknown";
@@ -22,7 +22,7 @@ const APPEND_FIELD = /^(?:(?:log[-_]?)?entries|prev(?:ious)?[-_]?(?:log|index|te
 const VOTE_FIELD = /^(?:candidate|last[-_]?log)/i;
 const LEADER_FIELD = /^leader(?:[-_]?id)?$/i;
 const VERDICT_FIELD = /success|grant|accept|^ok$/i;
-/** The objects of these fields are data, and no wrapped messages. */
+/** These fields contain data rather than wrapped messages. */
 const DATA_FIELD = /entr|^(?:log|op|operation|command|cmd|value|state|snapshot)$|last|prev/i;
 
 const PRE_VOTE = /pre[-_ ]?vote/i;
@@ -49,7 +49,7 @@ export function meaningOf(body: JsonObject, from: string): PeerMeaning {
   };
 }
 
-/** Names come before fields, because some nodes send every field in every message. */
+/** The type name takes precedence over the fields, because some nodes send every field in every message. */
 function kindOf(name: string, fields: readonly Field[], sender: { namesItself: boolean }): PeerMeaning["kind"] {
   const has = (pattern: RegExp) => fields.some(([field]) => pattern.test(field));
   const hasVerdict = fields.some(([field, value]) => VERDICT_FIELD.test(field) && typeof value === "boolean");

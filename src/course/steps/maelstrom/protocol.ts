@@ -1,4 +1,4 @@
-// Maelstrom's protocol and its workload lin-kv, for the steps. See docs/course/maelstrom.md.
+// Adapts the steps to Maelstrom's protocol and its lin-kv workload. See docs/course/maelstrom.md.
 import type { Step } from "../step.ts";
 import type { RequestTexts } from "../step-client.ts";
 import { STEP_REPLICAS, type StepProtocol } from "../step-protocol.ts";
@@ -14,7 +14,7 @@ const CLIENTS = Array.from({ length: 8 }, (_, at) => `c${at + 1}`);
  */
 const FIRST_VALUE = 700_001;
 
-/** The texts that rewording can't translate, by the name of the course's step. */
+/** Replacements for the texts that `reword` cannot translate, keyed by step name. */
 const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   hello: {
     name: "init",
@@ -50,7 +50,7 @@ const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   "no-leader": { notApplicable: "Without a leader, a node may answer error 11 instead of holding the request." },
 };
 
-/** Nodes that follow Maelstrom's tutorial time out after 2 to 4 s, so they get twice the course's time. */
+/** Nodes that follow Maelstrom's tutorial have election timeouts of 2 to 4 s, so the progress timeout is doubled. */
 export const MAELSTROM_PROTOCOL: StepProtocol = {
   replicas: NODES,
   clients: CLIENTS,

@@ -11,7 +11,7 @@ const steps = stepsFor({ protocol: "maelstrom" });
 
 /** The sources of all sentences that the steps print or trace. */
 const SOURCES = ["*.ts", "catalogue/*.ts", "staging/*.ts", "../report/step-*.ts"];
-/** No answer of a Maelstrom node is translated to a redirect. */
+/** Texts that cannot occur with Maelstrom, whose responses are never translated to redirects. */
 const UNREACHABLE = ["a redirect to N"];
 const COMMENT_OR_STRING =
   /\/\/.*|\/\*[\s\S]*?\*\/|"((?:\\.|[^"\\\n])*)"|'((?:\\.|[^'\\\n])*)'|`((?:\$\{[^}]*\}|[^`])*)`/g;

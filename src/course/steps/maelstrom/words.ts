@@ -1,21 +1,19 @@
-// The steps' sentences in Maelstrom's words: nodes, reads and writes, init_ok and errors.
+// Translates the steps' messages to Maelstrom's terminology: nodes, reads and writes, init_ok and errors.
 //
-// Steps are written once, in the course's words, and every text passes through `reword` on its way to a Maelstrom user.
-// words.test.ts rewords every sentence in the steps' sources, and fails if a word of the course is left.
+// Steps are written in the course's terminology, and every text passes through `reword` before a Maelstrom user sees
+// it. words.test.ts translates every string in the steps' source files, and fails if a course term remains.
 
-/**
- * Text of the node or the user, which stays as it is: a quotation in backticks, or the rest after one of these labels.
- */
+/** Matches text from the node or the user, which is not translated: text in backticks, or after one of these labels. */
 const VERBATIM = /(`[^`]*`|(?:its last output|printed an exception|Its logs): .*)/s;
 
 /** A sentence with one of these words is about the course alone, and is omitted. */
 const COURSE_ONLY = /\b(?:graders?|configs?|course|simulator)\b/i;
 
-/** "gets the entries" and "could get at most two" have a verb, but "a get the" and "answers gets" have a request. */
+/** Matches "get" as a noun ("a get the", "answers gets"), but not as a verb ("gets the entries", "get at most two"). */
 const GET_AS_REQUEST =
   /(?<=\b(?:[Aa]|[Tt]he|[Ee]ach|[Ee]very|later|any|no) )get(s?)\b|\bget(s?)\b(?! (?:an?|the|no|its|their|more|another|at (?:most|least))\b| ")/g;
 
-/** In order: phrases come before their words. */
+/** The replacements are applied in order, so a phrase must precede the words that it contains. */
 const GLOSSARY: readonly (readonly [course: RegExp, maelstrom: string])[] = [
   [/\b(?:said|says?) hello\b/g, "answered init"],
   [/\bhello\b/g, "init_ok"],

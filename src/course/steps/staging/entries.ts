@@ -1,4 +1,4 @@
-// Entries from outside: puts whose path to the followers is observed, and entries that their leader can't commit.
+// Helpers that track the replication of a put, and create log entries that a leader cannot commit.
 import { count } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
@@ -7,14 +7,14 @@ import type { Request } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "./times.ts";
 
-/** An observed put. If a leader sends its value, it has the entry in its log. */
+/** A put whose replication is tracked. A leader that sends the put's value must have the entry in its log. */
 export interface TrackedPut {
   readonly request: Request;
   /** The replicas to which its receiver has sent the value so far, whether or not it arrived. */
   readonly sentTo: ReadonlySet<CourseAddress>;
 }
 
-/** Sends a put to the leader. If its messages are encoded, the value is large enough to show in their size. */
+/** Sends a tracked put to the leader. If messages are encoded, uses a value large enough to detect by message size. */
 export function trackPut(cluster: Cluster, leader: CourseAddress, key?: string): TrackedPut {
   const length = cluster.traffic.showsValues ? undefined : LARGE_VALUE_LENGTH;
   return track(cluster, cluster.client.put(leader, { key, length }));
@@ -29,7 +29,7 @@ export function* awaitSent(cluster: Cluster, { request, sentTo }: TrackedPut): S
 /** The options of `strandPuts`. */
 interface Stranding {
   readonly leader: CourseAddress;
-  /** It stays with the leader, which may send new entries only to a follower that replies. */
+  /** The follower that stays connected, because some leaders send new entries only to a follower that replies. */
   readonly follower: CourseAddress;
   readonly total: number;
   /** The key of the first put. The others have new keys. */
@@ -37,11 +37,12 @@ interface Stranding {
 }
 
 /**
- * Cuts the leader off with one follower, and gives it puts that it can't commit.
+ * Partitions the leader and one follower from the others, and sends the leader puts that it cannot commit.
  *
- * The puts arrive right after an earlier one has committed, so the leader has a lease and no batch in flight. Some
- * leaders then send the first put alone, and wait for its commit. So in every second attempt, the puts arrive just
- * before the earlier one's confirmations, and leave as one batch. That order is harder to hit on a busy machine.
+ * The puts arrive right after an earlier put has committed, so the leader has a lease and no batch in flight. Some
+ * leaders then replicate only the first put, and wait for it to commit. So in every second attempt, the puts arrive
+ * just before the earlier put's acknowledgements, and are replicated as one batch. That timing is harder to achieve on
+ * a busy machine.
  */
 export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: Stranding): Script<TrackedPut[]> {
   const { client } = cluster;
@@ -62,13 +63,14 @@ export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: 
   return puts;
 }
 
-/** The number of these puts that the leader has been seen to hold in its log. It appends them in order. */
+/** Returns how many of these puts are known to be in the leader's log, given that it appends them in order. */
 export function countAppended(puts: readonly TrackedPut[]): number {
   return puts.findLastIndex(({ sentTo }) => sentTo.size > 0) + 1;
 }
 
 /**
- * Delays the leader's messages to `followers` until `isDone`, which it returns. The last ones stay held: see `crash`.
+ * Delays each message from the leader to `followers` until `isDone` returns true. Returns false after a timeout. The
+ * last messages remain undelivered, so that `crash` can drop them.
  */
 export function* delayUntil(
   cluster: Cluster,
@@ -84,7 +86,7 @@ export function* delayUntil(
   return isDone();
 }
 
-/** Kills a replica, loses its held messages, and connects all others. */
+/** Kills a replica, drops its delayed messages, and reconnects all other replicas. */
 export function crash(cluster: Cluster, replica: CourseAddress): void {
   cluster.cutOff(replica);
   cluster.stopIntercepting();
@@ -92,7 +94,7 @@ export function crash(cluster: Cluster, replica: CourseAddress): void {
   cluster.heal();
 }
 
-/** Observes where the replica that got a put sends its value. */
+/** Tracks the peers to which the receiver of a put sends its value. */
 export function track({ traffic }: Cluster, request: Request): TrackedPut {
   return { request, sentTo: traffic.track(request.to, request.value) };
 }

@@ -1,4 +1,4 @@
-// Elections from outside: waiting for a leader, and letting a chosen replica campaign before all others.
+// Helpers that wait for a leader, and make a chosen replica start an election before the others.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
@@ -6,7 +6,7 @@ import type { Cluster, Group } from "../cluster.ts";
 import type { Request } from "../step-client.ts";
 import { REACTION_MS, TIMER_MS } from "./times.ts";
 
-/** Voters that refuse need not answer, so the wait for their answers has this limit. */
+/** How long to wait for vote replies. A voter may reject a request by not replying. */
 const VOTES_MS = 1000;
 
 /** Some leaders send a heartbeat only after a pause in the requests, so polls slow down after this time. */
@@ -15,7 +15,7 @@ const PATIENT_POLL_MS = 300;
 
 const TYPES_SHOWN = 5;
 
-/** Waits until new messages of all of `among` name the same one of them, and returns that leader. */
+/** Waits until all replicas in `among` report the same one of them as the leader in new messages, and returns it. */
 export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   const { traffic } = cluster;
   const messages = traffic.count("messages");
@@ -79,18 +79,18 @@ export function assumeSameLeader(cluster: Cluster, leader: CourseAddress): void 
   };
 }
 
-/** The leader of a group that has just served a request. Its followers need not have named it lately. */
+/** Returns the leader of a group that has just served a request, even if no follower has reported it recently. */
 export function* findLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   return cluster.traffic.latestLeader(among) ?? (yield* awaitLeader(cluster, among));
 }
 
 /**
- * Gives `candidate` an election that only its log can make it lose, and returns whether it won. No leader may be among
- * the voters. Afterwards the voters still reach only the candidate.
+ * Sets up an election that `candidate` can lose only because of its log, and returns whether it won. The voters must
+ * not include a leader. Afterwards, the voters remain connected only to the candidate.
  *
- * Voters that don't reach each other can't win, and their campaigns bring the candidate the highest term. Then they are
- * paused, so that their terms stay while the candidate's grows. A voter may time out the moment it resumes, and spend
- * its vote of the next term on itself. So in the last round, the candidate is two terms ahead.
+ * The voters cannot win because they cannot reach each other, and their vote requests bring the candidate up to the
+ * highest term. They are then paused, so that only the candidate's term increases. A voter may time out as soon as it
+ * resumes, and vote for itself in the next term. So in the last round, the candidate is two terms ahead.
  */
 export function* campaignFirst(
   cluster: Cluster,
@@ -101,7 +101,7 @@ export function* campaignFirst(
   const campaigns = traffic.count("campaigns");
   const hasWon = () => campaigns(candidate) > 0 && traffic.of(candidate).ledLast;
   cluster.connect(...voters.map((voter) => [candidate, voter]));
-  // Voters with pre-vote or leases refuse every candidate until their last leader has been silent for a timeout.
+  // Voters with pre-vote or leases reject every candidate until their last leader has been silent for a timeout.
   const hasTimedOut = () => campaigns(...voters) > 0 || campaigns(candidate) > 1;
   yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: TIMER_MS });
   for (const termsAhead of [1, 2]) {
@@ -122,7 +122,9 @@ export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Grou
   confirm(hasWon, `${candidate} campaigned before the others, but was not seen to lead.`);
 }
 
-/** Waits until both of `pair` name `leader`. Its own messages prove less, because some candidates name themselves. */
+/**
+ * Waits until both replicas report `leader` as the leader. Its own claim is not enough: some candidates make it too.
+ */
 export function* confirmAccepted(cluster: Cluster, leader: CourseAddress, pair: Group): Script {
   const isAccepted = yield* cluster.until(() => cluster.traffic.agreedLeader(pair) === leader, { polling: pair });
   confirm(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);

@@ -1,4 +1,4 @@
-// Elections of a replica whose log was behind the others': after its repair, or without one.
+// Helpers that make a lagging replica run for election, either after its log is repaired or without a repair.
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
@@ -6,7 +6,7 @@ import { campaignFirst, elect, findLeader } from "./leaders.ts";
 import { areServedBy, put, readAfterPut } from "./requests.ts";
 import { settle } from "./start.ts";
 
-/** Commits a put with a `majority` that needs `replica`. If another replica leads, kills it, and elects `replica`. */
+/** Repairs the log of `replica` by committing a put on `majority`. Then elects `replica`, killing any other leader. */
 export function* repairAndElect(cluster: Cluster, replica: CourseAddress, majority: Group): Script {
   yield* put(cluster, { among: majority });
   yield* settle(cluster, majority);
@@ -17,7 +17,8 @@ export function* repairAndElect(cluster: Cluster, replica: CourseAddress, majori
 }
 
 /**
- * Lets a candidate that lacks some puts campaign first, and returns whether it won. Puts that a client saw must remain.
+ * Makes a candidate with an outdated log start an election first, and returns whether it won. Fails the step if a put
+ * that a client has observed is lost.
  */
 export function* challenge(
   cluster: Cluster,

@@ -1,4 +1,4 @@
-// Requests that must succeed. They follow redirects, and are retried after a silence.
+// Requests that must succeed. They follow redirects, and are retried after a timeout.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
@@ -6,13 +6,11 @@ import type { Cluster, Group } from "../cluster.ts";
 import { isOk, type Request } from "../step-client.ts";
 import { watchLeader } from "./leaders.ts";
 
-/**
- * A request without an answer is retried after this time, and one that was redirected or failed after the shorter one.
- */
+/** A request is retried after SILENCE_MS without a response, or BACKOFF_MS after a redirect or failure. */
 const SILENCE_MS = 300;
 const BACKOFF_MS = 30;
 
-/** Puts a value, by default under a new key, and returns the request that was acknowledged. Asks only `among`. */
+/** Puts a value, by default under a new key, and returns the request that was acknowledged. Uses only `among`. */
 export function* put(
   cluster: Cluster,
   { key = cluster.client.newKey(), among = cluster.running }: { key?: string; among?: Group } = {},
@@ -35,15 +33,13 @@ export function* read(cluster: Cluster, puts: readonly { readonly key: string }[
   return gets;
 }
 
-/** Reads keys after one more put, which commits a new leader's older entries. So the step doesn't depend on §8. */
+/** Reads keys after one more put. The put commits a new leader's older entries, so the step does not depend on §8. */
 export function* readAfterPut(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
   yield* put(cluster);
   return yield* read(cluster, puts);
 }
 
-/**
- * Waits for the answer to one request at the leader. As in the course, it is not retried, and no other helps it along.
- */
+/** Waits for the leader's response to a request. As in the course, there is no retry. No other request is sent. */
 export function* requireAnswer(cluster: Cluster, request: Request): Script {
   const { to: leader, type } = request;
   const isDeposed = watchLeader(cluster, leader);
@@ -54,12 +50,12 @@ export function* requireAnswer(cluster: Cluster, request: Request): Script {
   stuck(`The ${type} got no answer within ${durationText(cluster.timeoutMs)}, in which no other request was sent.`);
 }
 
-/** Whether the answers to all requests name this leader. */
+/** Whether every request has a response whose `leader` field is this leader. */
 export function areServedBy(leader: CourseAddress, requests: readonly Request[]): boolean {
   return requests.every(({ answer }) => answer?.leader === leader);
 }
 
-/** "a redirect to 0002", "fail", "no answer". */
+/** Describes the response to a request, such as "a redirect to 0002" or "no response". */
 export function answerText({ answer }: Request): string {
   if (answer === undefined) return "no answer";
   return answer.type === "redirect" ? `a redirect to ${answer.leader}` : `"${answer.type}"`;
@@ -82,7 +78,7 @@ function* retryUntilOk(cluster: Cluster, among: Group, send: (to: CourseAddress)
   return stuck(`${tries}, and got no "ok": ${listText(answers)}.`);
 }
 
-/** The target of the last redirect; else the leader, unless that has just been asked; else any replica. */
+/** Chooses the last redirect's target, or else the leader unless it was just tried, or else a random replica. */
 function nextTarget(
   { random }: Cluster,
   { among, leader, last }: { among: Group; leader: CourseAddress | undefined; last: Request | undefined },

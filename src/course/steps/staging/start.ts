@@ -1,4 +1,4 @@
-// The beginnings of steps: replicas that have said hello, have elected a leader, or have stored a key.
+// Common setup for steps: waiting for hello messages, electing a leader, and storing initial keys.
 import { assert } from "../../../base/index.ts";
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
@@ -33,7 +33,7 @@ export function* awaitHellos(cluster: Cluster): Script {
   wrong(`${listText(silent())} sent no hello within ${durationText(HELLO_TIMEOUT_MS)}.`);
 }
 
-/** Waits for the first leader. Replicas that are slow to elect it get more time for everything else, too. */
+/** Waits for the first leader. If the election is slow, raises the cluster's progress timeout accordingly. */
 export function* startElected(cluster: Cluster): Script<Roles> {
   const { traffic, running } = cluster;
   yield* awaitHellos(cluster);
