@@ -1,11 +1,11 @@
-// The judgement of whether the machine was busy during a run, and of what its load can explain.
+// Determines whether the machine was overloaded during a run, and which problems the load can explain.
 import type { Recording } from "../recording/recording.ts";
 import { durationText } from "../text/words.ts";
 
-/** In ms. */
+/** A time range, in ms. */
 export type Period = Readonly<Record<"from" | "to", number>>;
 
-/** The runner's lateness in a run that it may have disturbed. */
+/** The runner's timer delays, in a run that they may have affected. */
 export interface BusyMachine {
   /** The sum of the delays of the runner's timers. */
   readonly totalMs: number;
@@ -21,17 +21,17 @@ export interface BusyMachine {
 const LONG_STALL_MS = 100;
 const LONG_STALLS_MS = 300;
 
-/** Steady load delays the runner for this share of a run, and for longer than the start of the replicas does. */
+/** Load is sustained if the delays exceed both this fraction of the run and the usual delay at replica startup. */
 const STEADY_SHARE = 0.05;
 const STARTUP_MS = 750;
 
 /** Short delays disturb the replicas' timers only when they add up to this share of the time. */
 const DISTURBING_SHARE = 0.25;
 
-/** The runner records a delay up to this long after it. */
+/** The runner may record a delay up to this long after it occurred. */
 const RECORDED_MS = 1000;
 
-/** Undefined if the runner kept time, or if the trace doesn't record its lateness. */
+/** Returns undefined if the runner had no significant delays, or if the trace does not record them. */
 export function busyMachineOf(recording: Recording): BusyMachine | undefined {
   const { endedAt } = recording;
   const stalls = latenessIn(recording, { from: 0, to: Infinity });
@@ -48,8 +48,8 @@ export function busyMachineOf(recording: Recording): BusyMachine | undefined {
 }
 
 /**
- * Whether the runner's delays can explain a period of silence or disorder: by one stall of half its length, or by their
- * sum.
+ * Whether the runner's delays can explain a problem during this period: either one stall lasted half of the period, or
+ * the delays add up to a large fraction of it.
  */
 export function canLoadExplain(recording: Recording, { from, to }: Period): boolean {
   const stalls = latenessIn(recording, { from: from - LONG_STALL_MS, to: to + RECORDED_MS });

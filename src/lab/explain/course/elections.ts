@@ -14,10 +14,10 @@ import {
 } from "./leadership.ts";
 import { type AnsweredOperation, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
 
-/** The first leadership that no majority can have voted for. */
+/** Finds the first leader that cannot have received votes from a majority. */
 export function minorityLeader(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const { length } = recording.replicas;
-  // Votes may look exactly like their requests.
+  // Without recognizable vote replies nothing can be proven, because they may look exactly like requests.
   if (!recording.peers.some(({ kind, isAnswer }) => kind === "vote" && isAnswer)) return undefined;
   for (const leadership of leaderships) {
     const { leader, campaign, event, from } = leadership;
@@ -36,7 +36,7 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
   return undefined;
 }
 
-/** A replica that granted its vote to two candidates in one term. */
+/** Finds a replica that granted its vote to two candidates in one term. */
 export function doubleVote(recording: Recording): RuleFinding | undefined {
   const firsts = new Map<string, RecordedPeerMessage>();
   const votes = recording.peers.filter(
@@ -68,7 +68,7 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
   return undefined;
 }
 
-/** Two replicas that asked for votes in the same term, and both led it. */
+/** Finds two replicas that both requested votes and became the leader in the same term. */
 export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const elected = leaderships.filter(({ campaign, event }) => campaign !== undefined && campaign.event < event);
   for (const [first, ...others] of Map.groupBy(elected, ({ term }) => term).values()) {
@@ -86,7 +86,7 @@ export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding 
   return undefined;
 }
 
-/** A replica that acted in a term, and later accepted a request of an older one, or was restarted into an older one. */
+/** Finds a replica whose term decreased, because it accepted a request from an older term or was restarted. */
 export function olderTerm(recording: Recording): RuleFinding | undefined {
   const highest = new Map<string, RecordedPeerMessage>();
   for (const message of recording.peers) {
@@ -98,7 +98,7 @@ export function olderTerm(recording: Recording): RuleFinding | undefined {
       continue;
     }
     const restart = restartBetween(recording, before, message);
-    // A message may wait for a disk or in another thread while the term grows.
+    // A reply may be delayed by a disk write or another thread while the term increases.
     if (!restart && (message.request?.arrived ?? 0) < before.event) continue;
     const text = `${from} sent ${type} in term ${term} at ${seconds(at)}.`;
     return {
@@ -120,8 +120,8 @@ export function olderTerm(recording: Recording): RuleFinding | undefined {
 const BACKLOG_MS = 1000;
 
 /**
- * A leader that kept sending appends after a higher term had reached it: in its old term, or in the new one without an
- * election.
+ * Finds a leader that kept sending appends after it received a higher term, either in its old term or in the new term
+ * without an election.
  */
 export function noStepDown(
   recording: Recording,
@@ -136,7 +136,7 @@ export function noStepDown(
   return undefined;
 }
 
-/** A leader that adopted a higher term, and kept leading in it. */
+/** Finds a leader that adopted a higher term, and kept leading in it. */
 function ledWithoutElection(
   leadership: LeadershipSpan,
   leaderships: readonly LeadershipSpan[],
@@ -157,7 +157,7 @@ function ledWithoutElection(
   };
 }
 
-/** A leader that kept leading in its own term long after it had received a higher one. */
+/** Finds a leader that kept leading in its own term long after it had received a higher one. */
 function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): StallFinding | undefined {
   const { leader, term, event, to: end } = leadership;
   if (term === undefined) return undefined;
@@ -188,10 +188,7 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
   };
 }
 
-/**
- * The first leadership whose leader lacked one of the puts, although a majority can have confirmed it in an earlier
- * term.
- */
+/** Finds the first leader that lacked one of the puts, although a majority may have stored it in an earlier term. */
 export function outdatedLeader(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
@@ -229,10 +226,7 @@ export function outdatedLeader(
   return undefined;
 }
 
-/**
- * Whether no message brought a put to a replica before an event, except appends that it had to reject for their older
- * term.
- */
+/** Whether a replica cannot have received a put before an event. Appends from a stale term don't count. */
 export function lacks(
   recording: Recording,
   put: AnsweredOperation,

@@ -1,4 +1,4 @@
-// Exceptions as the runtimes print them.
+// Tests the parsing of stack traces from several language runtimes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Exceptions } from "./exceptions.ts";

@@ -1,13 +1,13 @@
-// Exceptions that replicas printed, read from their standard error: those of Python, Node, Java, Go and Rust.
+// Parses Python, Node, Java, Go and Rust exceptions from the replicas' stderr.
 import type { ReplicaOutputEvent } from "../../trace/index.ts";
 
 /** An exception, with the source location from its stack trace. */
 export interface PrintedException {
   readonly replica: string;
   readonly at: number;
-  /** "KeyError: 'x'". */
+  /** The exception message, such as "KeyError: 'x'". */
   readonly text: string;
-  /** "kv.py, line 93, in append". */
+  /** The source location, such as "kv.py, line 93, in append". */
   readonly place: string | undefined;
 }
 
@@ -16,23 +16,23 @@ const PYTHON_BEGINNING = "Traceback (most recent call last):";
 const PYTHON_PLACE = /^\s+File "(?:.*[/\\])?(?<file>[^"/\\]+)", line (?<line>\d+)(?:, in (?<name>\S+))?/;
 
 /**
- * The others name the exception first, and then the innermost place: "at put (/x/kv.js:12:5)", "at Kv.put(Kv.java:12)",
- * "/x/kv.go:12".
+ * Node, Java and Go print the exception first, and then the innermost frame: "at put (/x/kv.js:12:5)", "at
+ * Kv.put(Kv.java:12)" or "/x/kv.go:12".
  */
 const NEXT_PLACE =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
 const HEADLINE = /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
-/** Rust names the place first, and the reason in the next line. */
+/** Rust prints the location first, and the message on the next line. */
 const RUST_PLACE = /^thread '.* panicked at (?:.*[/\\])?(?<file>[^/\\]+):(?<line>\d+):\d+:$/;
 
-/** A replica that prints more exceptions than this is repeating itself. */
+/** The maximum number of exceptions to keep. Any further ones are likely to be repeats. */
 const KEPT_MAX = 1000;
 
 /** A stack trace whose last line has not been seen yet. */
 interface OpenTrace {
   readonly at: number;
-  /** Undefined for Python's and Rust's, whose exception comes last. */
+  /** The exception message. Undefined for Python and Rust, which print it last. */
   readonly text: string | undefined;
   place: string | undefined;
 }
@@ -42,7 +42,7 @@ export class Exceptions {
   readonly #found: PrintedException[] = [];
   readonly #open = new Map<string, OpenTrace>();
 
-  /** Takes the next line that a replica printed. */
+  /** Processes the next line that a replica printed. */
   observe({ replica, at, stream, text }: ReplicaOutputEvent): void {
     if (stream !== "stderr") return;
     const trace = this.#open.get(replica);

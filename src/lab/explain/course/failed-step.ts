@@ -1,4 +1,4 @@
-// The cause of a failed step of the course. A step records what it staged, saw and proved, so nothing is inferred.
+// Builds the diagnosis of a failed course step from the actions, observations and proof that the step recorded.
 import { STEP_TOPICS } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Cause } from "./diagnosis.ts";
@@ -8,7 +8,7 @@ import { putMoment } from "./replication.ts";
 import { failingGetOf, findingOfProof } from "./step-evidence.ts";
 import type { WrongGet } from "./wrong-gets.ts";
 
-/** One cause if the step failed, and otherwise none. */
+/** Returns one cause if the step failed, and otherwise none. */
 export function causesOfStep(recording: Recording): readonly Cause[] {
   const [failure] = recording.violations;
   if (failure === undefined) return [];

@@ -1,4 +1,4 @@
-// The result of one rule of the diagnosis, and its form as a cause.
+// The result of a diagnosis rule (a finding), and its conversion to the Cause that reports show.
 
 import type { RequestAttempt, TracedOperation } from "../recording/operations.ts";
 import { isAppend } from "../recording/peer-messages.ts";
@@ -9,24 +9,24 @@ import type { Cause } from "./diagnosis.ts";
 import { type CauseKind, isMistake, type MistakeKind, mistakeOf } from "./mistakes.ts";
 
 /**
- * `title`, `proof` and `steps` must hold for every replica that can have produced the trace. All else goes into
- * `evidence`.
+ * `title`, `proof` and `steps` must be true of every implementation that could have produced the trace. Anything
+ * uncertain belongs in `evidence`.
  */
 export interface RuleFinding {
   readonly kind: CauseKind;
   readonly title: string;
   readonly proof: string;
   readonly steps: readonly (Moment | undefined)[];
-  /** Makes `kind` a guess: the reason to prefer it to the `candidates`. */
+  /** If present, `kind` is a guess, and this text explains why it is more likely than the `candidates`. */
   readonly evidence?: string;
   readonly candidates?: readonly MistakeKind[];
-  /** The replicas whose log shows it; all, if absent. */
+  /** The replicas whose logs are relevant. Default: all. */
   readonly replicas?: readonly string[];
-  /** Overrides the catalogue's advice, or stands in where the kind has none. */
+  /** Overrides the default advice for `kind`, if there is any. */
   readonly advice?: string | undefined;
   /** The last lines that a crashed replica wrote to stderr. */
   readonly stderr?: readonly string[] | undefined;
-  /** A busy machine can have produced these facts with a correct replica. */
+  /** Whether machine load could produce the same finding with a correct replica. */
   readonly mayBeLoad?: boolean;
 }
 
@@ -130,13 +130,13 @@ function causeText({ kind, title, proof, guess, candidates, advice }: CauseFacts
   return lines.join("\n");
 }
 
-/** A mistake that is not proven, with the ways to decide it. */
+/** Describes a suspected mistake, and how to check for it. */
 function describeSuspicion(
   { peers }: Recording,
   kind: MistakeKind,
 ): { readonly mistake: string; readonly check: string } {
   const { mistake, step: usual, check } = mistakeOf(kind);
-  // A second election cannot be staged without a first.
+  // If no leader was ever elected, `re-elect` cannot run, so suggest `elect`.
   const step = usual === "re-elect" && !peers.some(isAppend) ? "elect" : usual;
   return { mistake, check: step === undefined ? check : `run “keelson course steps ${step}”, or ${check}` };
 }
@@ -156,7 +156,7 @@ export function distinct<Finding extends RuleFinding>(findings: readonly (Findin
   return [...groups.values()].flatMap((same) => same.slice(0, 1));
 }
 
-/** The largest group of items with the same key; of equal ones the first. */
+/** Returns the largest group of items with the same key. The first group wins a tie. */
 export function mostCommon<T>(items: readonly T[], keyOf: (item: T) => unknown): readonly T[] {
   return [...Map.groupBy(items, keyOf).values()].toSorted((one, other) => other.length - one.length)[0] ?? [];
 }

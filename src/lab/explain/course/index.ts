@@ -17,13 +17,13 @@ import { blockingReceive, needlessElections } from "./timers.ts";
 import { failAnswers } from "./unanswered.ts";
 import { explainWrongGets } from "./wrong-gets.ts";
 
-/** These offences spoil answers or keep a replica out of the run, so missing answers need no other cause. */
+/** These violations invalidate responses or exclude a replica from the run, so they fully explain missing responses. */
 const SPOILING = ["incorrect-message", "not-utf8", "never-said-hello"];
 
 /** A commit without a majority can make a lost put look like one of these. */
 const LOSSES = ["entries-not-applied", "vote-without-log-check"];
 
-/** This many needless elections matter even in a run with faults. */
+/** The number of unnecessary elections that is reported even in a run with injected faults. */
 const CONSTANT_ELECTIONS = 15;
 
 const diagnoses = new WeakMap<Recording, { readonly eventCount: number; readonly diagnosis: Diagnosis }>();
@@ -40,7 +40,7 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
   yield* recording.completing();
   const failures = failuresOf(recording);
   const verdict = verdictOf(recording);
-  // A step knows its own cause, and allows for the runner's stalls.
+  // A step records the cause of its failure, and already accounts for the runner's stalls.
   const explanation = recording.isOfStep ? { causes: causesOfStep(recording) } : yield* explainRun(recording);
   const diagnosis = { verdict, failures, ...explanation };
   diagnoses.set(recording, { eventCount, diagnosis });
@@ -62,8 +62,8 @@ function failuresOf({ verdict, violations }: Recording): readonly string[] {
 }
 
 /**
- * A passed run gets no guesses. What a busy machine can explain is left out of a passed run, and is not blamed in a
- * failed one.
+ * Explains a run. If it passed, guesses and findings that machine load can explain are omitted. If it failed, such
+ * findings are reported without blaming the replica.
  */
 function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
   const busyMachine = busyMachineOf(recording);
@@ -76,8 +76,8 @@ function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" 
 }
 
 /**
- * Crashes and protocol violations, then the causes of wrong and missing answers by their number, then what else the
- * trace shows.
+ * Returns the findings in report order: crashes and protocol violations, then the causes of incorrect and missing
+ * responses by the number of requests affected, and then all other findings.
  */
 function* collectFindings(recording: Recording): Steps<readonly RuleFinding[]> {
   const leaderships = leadershipsOf(recording);
@@ -114,7 +114,8 @@ function offencesOf(recording: Recording): readonly RuleFinding[] {
 }
 
 /**
- * The causes of missing answers. After an offence or a storm, a stall that suggests no mistake is only a consequence.
+ * Returns the causes of missing responses. After a crash, protocol violation or message storm, a stall that suggests no
+ * specific mistake is only a consequence, and is omitted.
  */
 function missingAnswers(
   recording: Recording,
@@ -128,7 +129,7 @@ function missingAnswers(
   return stalls.filter(({ kind, candidates }) => kind !== "unknown" || candidates !== undefined);
 }
 
-/** The cause of the wrong gets. A broken rule of safety stands in where the gets themselves show too little. */
+/** Returns the cause of the incorrect gets. Falls back to a safety violation if the gets are inconclusive. */
 function wrongAnswers(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
@@ -145,9 +146,7 @@ function hasBroken({ violations }: Recording, rules: readonly string[]): boolean
   return violations.some(({ violation }) => rules.includes(violation.rule));
 }
 
-/**
- * The facts behind the metrics in which a passed run missed full credit. Second answers have a warning of the runner.
- */
+/** Explains the metrics in which a passed run missed full credit. The runner itself warns about duplicate responses. */
 function lostTiers(recording: Recording): readonly (RuleFinding | undefined)[] {
   const isLost = (name: string): boolean | undefined =>
     recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none"));

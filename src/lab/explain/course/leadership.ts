@@ -5,19 +5,19 @@ import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Moment } from "./finding.ts";
 
-/** A time in which a replica sent appends in one term. */
+/** A period during which a replica acted as the leader of one term. */
 export interface LeadershipSpan {
   readonly leader: string;
   readonly term: number | undefined;
-  /** Its first append. */
+  /** The event number of the leader's first append. */
   readonly event: number;
   readonly from: number;
   readonly to: number;
-  /** Its first vote request in that term. */
+  /** The leader's first vote request in that term. */
   readonly campaign: RecordedPeerMessage | undefined;
 }
 
-/** In order of time. */
+/** Returns all leadership periods in chronological order. */
 export function leadershipsOf(recording: Recording): readonly LeadershipSpan[] {
   const campaigns = new Map(campaignsOf(recording).map((request) => [`${request.from}/${request.term}`, request]));
   const leaderships = recording.replicas.flatMap((leader) =>
@@ -30,7 +30,7 @@ export function leadershipsOf(recording: Recording): readonly LeadershipSpan[] {
   return leaderships.toSorted((one, other) => one.event - other.event);
 }
 
-/** A leader that answers like a follower and then sends appends in its old term has led all along. */
+/** Merges a leader's spans in one term: if it replies like a follower but then sends appends, it never stepped down. */
 function withoutInterruptions(spans: readonly LaneSpan[]): readonly LaneSpan[] {
   const joined: LaneSpan[] = [];
   for (const span of spans.filter(({ role }) => role !== "follower")) {
@@ -49,10 +49,10 @@ export function campaignsOf({ peers }: Recording): readonly RecordedPeerMessage[
   return [...byCampaign.values()].flatMap((requests) => requests.slice(0, 1));
 }
 
-/** The replicas whose messages can have been votes for a candidate before an event, itself included. */
+/** Returns the replicas that may have voted for a candidate before an event, including the candidate. */
 export function possibleVoters(recording: Recording, campaign: RecordedPeerMessage, until: number): readonly string[] {
-  // A vote that the candidate counted may have been sent for an earlier campaign, so all that arrived since this one
-  // count.
+  // The candidate may have counted a vote from an earlier election, so include every message that arrived after this
+  // election started.
   const heard = recording.peers.filter(
     ({ to, arrived }) => to === campaign.from && arrived > campaign.event && arrived < until,
   );
@@ -60,7 +60,7 @@ export function possibleVoters(recording: Recording, campaign: RecordedPeerMessa
   return [...new Set([campaign.from, ...votes.map(({ from }) => from)])].sort();
 }
 
-/** The replica that leads at a time and can reach a majority; of several, the latest. */
+/** Returns the most recent leader that can reach a majority at the given time. */
 export function leaderAt(recording: Recording, at: number): string | undefined {
   const spans = recording.replicas.flatMap((replica) => {
     const span = recording.inferredLane(replica).at(at);

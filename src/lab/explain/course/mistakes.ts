@@ -3,7 +3,7 @@
 export interface Mistake {
   /** The mistake as a clause. */
   readonly mistake: string;
-  /** The arguments of `keelson course steps`: the step, or steps, in whose situation it shows. */
+  /** The space-separated steps that test for this mistake, as arguments for `keelson course steps`. */
   readonly step?: string;
   /** How to check a replica for it by hand. */
   readonly check: string;
@@ -226,10 +226,7 @@ export const MISTAKES = {
 
 export type MistakeKind = keyof typeof MISTAKES;
 
-/**
- * Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, a failed step, and too
- * little evidence.
- */
+/** A mistake, or one of: a crash, a hang, a protocol violation, a failed step, or insufficient evidence. */
 export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | "failed-step" | "unknown";
 
 export function isMistake(kind: CauseKind): kind is MistakeKind {

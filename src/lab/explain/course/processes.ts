@@ -19,11 +19,11 @@ const QUIET_START_MS = 2000;
 /** The smallest receive buffer in common use. */
 const BUFFER_BYTES = 1024;
 
-/** A replica hangs if it ignores at least this many deliveries, a request among them, until the end of the run. */
+/** A replica is considered hung if it ignores this many messages, including a request, until the end of the run. */
 const IGNORED_MIN = 20;
 const SILENT_MS = 3000;
 
-/** One finding for each exception or way of exiting. */
+/** Returns one finding for each distinct exception or exit reason. */
 export function crashes(recording: Recording): readonly RuleFinding[] {
   const exceptions = exceptionsOf(recording);
   const all = recording.lifeEvents.flatMap((change) => {
@@ -52,7 +52,7 @@ export function crashes(recording: Recording): readonly RuleFinding[] {
   });
 }
 
-/** A replica printed that a message was too long. */
+/** Finds a "message too long" error in the replicas' output. */
 export function oversizedMessages(recording: Recording): StallFinding | undefined {
   const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
   const printed = recording.events[place];
@@ -73,7 +73,7 @@ export function oversizedMessages(recording: Recording): StallFinding | undefine
   };
 }
 
-/** The first replica that kept running, but sent nothing until the end. */
+/** Finds the first replica that kept running, but stopped sending messages for the rest of the run. */
 export function silentReplica(recording: Recording): StallFinding | undefined {
   const { events, replicas, operations } = recording;
   const end = recording.endedAt;
@@ -103,8 +103,8 @@ export function silentReplica(recording: Recording): StallFinding | undefined {
 }
 
 /**
- * The first offence against each rule that the runner or a replica reported. Wrong values and deaths have rules of
- * their own.
+ * Returns the first violation of each rule that the runner or a replica reported. Incorrect values and crashes are
+ * diagnosed separately.
  */
 export function protocolViolations(recording: Recording): readonly RuleFinding[] {
   const violations = recording.violations.filter(
@@ -140,12 +140,12 @@ export function earlyMessage({ events }: Recording): RuleFinding | undefined {
   };
 }
 
-/** Whether the run was stopped at its limit of messages. */
+/** Whether the run was stopped because it reached the message limit. */
 export function isStorm({ events }: Recording): boolean {
   return events.some((event) => event.type === "annotation" && event.topic === "packet-storm");
 }
 
-/** The most frequent type of message between replicas. */
+/** Reports the most frequent type of message between replicas. */
 export function messageCount(recording: Recording): RuleFinding | undefined {
   const { peers, endedAt } = recording;
   const most = mostCommon(peers, ({ type }) => type);
@@ -155,7 +155,7 @@ export function messageCount(recording: Recording): RuleFinding | undefined {
   const steps = [{ event: example.event, name: "Messages", text }];
   const title = `The replicas sent ${peers.length} messages to each other`;
   const mayBeLoad = canLoadExplain(recording, { from: 0, to: endedAt });
-  // A repair that never succeeds exchanges appends and refusals at full speed.
+  // If log repair never succeeds, the replicas exchange appends and rejections in a tight loop.
   const isAppendStorm = isStorm(recording) && example.kind === "append";
   return {
     kind: "too-many-messages",

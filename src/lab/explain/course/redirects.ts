@@ -6,11 +6,11 @@ import { seconds } from "../text/words.ts";
 import type { StallFinding } from "./finding.ts";
 import { leaderAt } from "./leadership.ts";
 
-/** A follower that has heard from the same leader for this long knows it. */
+/** A follower must know the leader after receiving its messages for this long. */
 const SETTLED_MS = 500;
 const REDIRECTS_MIN = 10;
 
-/** Replicas that send clients back to themselves, or away from the leader whose appends they receive. */
+/** Finds replicas that redirect clients to themselves, or to a replica other than their current leader. */
 export function wrongRedirects(recording: Recording): StallFinding | undefined {
   const { all } = recording.operations;
   const wrong = all
@@ -38,7 +38,7 @@ export function wrongRedirects(recording: Recording): StallFinding | undefined {
   };
 }
 
-/** The lasting leader whose appends the sender of an answer was receiving. */
+/** Returns the established leader from which the sender of a response was receiving appends. */
 function settledLeader(recording: Recording, { at, from, event }: RecordedAnswer): string | undefined {
   const leader = leaderAt(recording, at);
   const leading = leader === undefined ? undefined : recording.inferredLane(leader).at(at);

@@ -1,10 +1,10 @@
-// Bounds on what a replica can have known, from causality alone.
+// Uses message causality to compute an upper bound on the replicas that may have confirmed a request.
 //
-// A leader may acknowledge a put once it knows that a majority has stored it (§5.3), and knowledge travels only in
-// messages. A replica counts if a chain of messages that can carry the put leads to it, and any chain leads from there
-// to the replica that answers:
-//   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
-// The bound is never too low, so "fewer than a majority" is a proof.
+// A leader may acknowledge a put once it knows that a majority has stored it (§5.3), and it can learn this only from
+// messages. A replica counts if a chain of messages that may contain the put leads to it, and any chain leads from
+// there to the replica that responds:
+//   client → 0000 → 0001 → 0000 → ok     0000 and 0001 may have confirmed the put; 0002 cannot have.
+// Because this is an upper bound, a count below a majority proves a violation.
 import { ATTEMPTS_MAX, courseNameOf, type RecordedAnswer, type TracedOperation } from "../recording/operations.ts";
 import { isAppend, mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
@@ -23,9 +23,9 @@ export function answered({ operations }: Recording, name: "get" | "put"): readon
 }
 
 /**
- * The replicas whose confirmation of the request can have reached the sender of `answer`. A forward pass finds when
- * each replica can first have learned of the request; a backward pass finds its last message that can have influenced
- * the answer.
+ * Returns the replicas whose confirmation of the request may have reached the sender of `answer`. A forward pass finds
+ * the earliest time at which each replica could have learned of the request. A backward pass finds each replica's last
+ * message that could have influenced the response.
  */
 function possibleConfirmers(recording: Recording, request: TracedOperation, answer: RecordedAnswer): readonly string[] {
   const messages = recording.peersBetween(request.event, answer.event);
@@ -48,7 +48,7 @@ export function isUnconfirmed(recording: Recording, request: TracedOperation, an
   return possibleConfirmers(recording, request, answer).length < majoritySize(recording.replicas.length);
 }
 
-/** Puts that were acknowledged before a majority can have confirmed them. `example`: the one to show. */
+/** Finds puts that were acknowledged before a majority could have confirmed them. `example` is the put to report. */
 export function earlyAnswers(recording: Recording, example?: AnsweredOperation): RuleFinding | undefined {
   const puts = answered(recording, "put");
   const early = puts.filter((put) => isUnconfirmed(recording, put, put.ok));
@@ -75,7 +75,7 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
 /** A message is quoted up to this many characters. */
 const QUOTED_MAX = 240;
 
-/** Puts were acknowledged, but no message shows a value, and none can hide the first one. */
+/** Detects that puts were acknowledged, but no message contains a value or could contain the first put encoded. */
 export function noReplication(recording: Recording): RuleFinding | undefined {
   const { peers } = recording;
   const puts = answered(recording, "put");
@@ -100,7 +100,7 @@ export function noReplication(recording: Recording): RuleFinding | undefined {
   };
 }
 
-/** A leader that sends puts in batches has sent one within this time. */
+/** A leader that batches puts is assumed to send each batch within this time. */
 const BATCH_MS = 1000;
 
 function isUnsent({ peers }: Recording, put: AnsweredOperation): boolean {
@@ -121,7 +121,7 @@ export function lastSent({ attempts, event }: TracedOperation): number {
   return attempts.at(-1)?.event ?? event;
 }
 
-/** A request as the run's log marks it: by the beginning of its last MID. */
+/** Returns the label of a request in the run's log, which is a prefix of its last MID. */
 export function markOf({ attempts }: TracedOperation): string {
   return `#${attempts.at(-1)?.mid.slice(0, 4) ?? ""}`;
 }

@@ -15,7 +15,7 @@ import {
   noReplication,
 } from "./replication.ts";
 
-/** A finding that continues the description of the get. */
+/** A finding whose proof is appended to the description of the get. */
 export type Reason = Omit<RuleFinding, "title"> & { readonly title?: string };
 
 interface Miss {
@@ -29,7 +29,7 @@ const UNKNOWN: Reason = { kind: "unknown", proof: "", steps: [], candidates: CAN
 /** After this many appends, or this many with entries, a follower has probably learned of a commit. */
 const APPENDS_TO_LEARN_COMMIT = { any: 6, withEntries: 2 };
 
-/** A store has applied its inherited entries if it serves more than this many of them per violation in the run. */
+/** A leader is assumed to have applied earlier terms' entries if its correct reads per violation exceed this number. */
 const CORRECT_READS_PER_VIOLATION = 2;
 
 /** Explains why a get missed a put. The first rule that fits decides. */
@@ -50,7 +50,7 @@ export function staleReason(
   );
 }
 
-/** The reader restarted between the put and the get, and the value never came back. */
+/** Detects that the replica restarted between the put and the get, and that no later read returned the value. */
 function restartReason(recording: Recording, { get, put }: Miss): Reason | undefined {
   const restart = recording.lifeEvents.find(
     ({ type, replica, event }) =>
@@ -95,9 +95,7 @@ function leadershipReason(recording: Recording, allLeaderships: readonly Leaders
   };
 }
 
-/**
- * A new leader may answer a get before its first append. So the leader that an answer names counts from its election.
- */
+/** A new leader may respond to a get before its first append, so if the response names it, use its election time. */
 function beganBeforeAnswer({ leader, campaign, event }: LeadershipSpan, { ok }: AnsweredOperation): boolean {
   if (leader === ok.leader && campaign !== undefined) return campaign.event < ok.event;
   return event < ok.event;
@@ -116,7 +114,7 @@ function electionReason(recording: Recording, leaderships: readonly LeadershipSp
   return doubleVote(recording) ?? rivals;
 }
 
-/** The get was answered by a leader that the put's leader had replaced. */
+/** Explains a get that was served by a deposed leader, after a newer leader acknowledged the put. */
 function deposedLeaderReason(
   recording: Recording,
   get: AnsweredOperation,
@@ -138,7 +136,7 @@ function deposedLeaderReason(
   };
 }
 
-/** The put was acknowledged by an earlier leader, and can have reached the new one. */
+/** Explains a get at a new leader that missed a put acknowledged by an earlier leader. */
 function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get, put }: Miss): Reason {
   const { leader } = leadership;
   const before = recording.peersBetween(put.event, leadership.event);
@@ -198,10 +196,7 @@ function correctInheritedReads(recording: Recording, leadership: LeadershipSpan)
   });
 }
 
-/**
- * The result of reading the key again, by a later get or by a probe. A value that does not come back may still be in a
- * log.
- */
+/** Reports whether a later get or probe returned the expected value. If not, the value may still be in a log. */
 export function laterRead(recording: Recording, { get, put }: Miss): { text: string; isBack: boolean } | undefined {
   const { key, value } = put.invoked;
   const again = answered(recording, "get").find(
@@ -217,7 +212,7 @@ export function laterRead(recording: Recording, { get, put }: Miss): { text: str
   return probe?.acknowledged === value ? { text, isBack: false } : undefined;
 }
 
-/** Whether a replica that neither led nor was about to answered a get without sending anything to another. */
+/** Whether a follower that was not about to become the leader served a get without contacting another replica. */
 function isFollowerRead(recording: Recording, get: AnsweredOperation): boolean {
   const { from, at, event, leader } = get.ok;
   const lane = recording.inferredLane(from);

@@ -1,8 +1,8 @@
-// The causes of unanswered requests, ranked by the number of requests that each explains.
+// Finds the causes of unanswered requests, and ranks them by the number of requests that each explains.
 //
-// A run often has several stalls. Say an election takes 4 s and loses 2 requests, and its winner then commits nothing
-// and loses 116. Each rule claims only the requests within its reach, and the others are grouped by their
-// circumstances, so the winner comes first.
+// A run often has several stalls. For example, a 4 s election leaves 2 requests unanswered, and the new leader then
+// commits nothing and leaves 116 unanswered. Each rule counts only the requests that it explains, and the remaining
+// requests are grouped by their circumstances, so the commit problem is reported first.
 import type { Recording } from "../recording/recording.ts";
 import { count, durationText, seconds } from "../text/words.ts";
 import { noStepDown } from "./elections.ts";
@@ -16,10 +16,10 @@ import { byCircumstance, unansweredOf } from "./unanswered.ts";
 
 const CAUSES_MAX = 3;
 
-/** A cause is left out if it explains less than this share of what the first one does. */
+/** A cause is omitted if it explains less than this fraction of the requests that the top cause explains. */
 const MINOR_SHARE = 0.25;
 
-/** A shorter time without an acknowledged put is an ordinary change of leader. */
+/** The minimum gap between acknowledged puts that counts as an outage rather than a normal leader change. */
 const OUTAGE_MS = 2000;
 
 /** The clients of a config send several requests in this time. */
@@ -55,7 +55,7 @@ export function stallsOf(recording: Recording, leaderships: readonly LeadershipS
   return (ranked.length > 0 ? ranked : rules).map((stall) => ({ ...stall, failedRequests: 0 }));
 }
 
-/** Of rules that explain equally many requests, the earlier one comes first. */
+/** Ranks stalls by the number of unanswered requests that they explain. The earlier rule wins a tie. */
 export function rankStalls(recording: Recording, rules: readonly StallFinding[]): readonly RankedFinding[] {
   const unanswered = unansweredOf(recording);
   const unclaimed = unanswered.filter((request) => !rules.some(({ explains }) => explains(request)));
@@ -95,8 +95,8 @@ function hasFailed({ verdict }: Recording, check: RegExp): boolean {
 }
 
 /**
- * The puts that waited long for the run's first `ok`, each with its first attempt. Until then, gets have no key to
- * read.
+ * Returns the puts that were sent long before the run's first `ok`, each with its first attempt. Until that `ok`,
+ * clients have no key to read.
  */
 function slowPuts(recording: Recording): readonly Unanswered[] {
   const firstOkAt = answered(recording, "put").reduce((first, { ok }) => Math.min(first, ok.at), Infinity);
@@ -125,7 +125,7 @@ function lateFirstPut(recording: Recording): RankedFinding | undefined {
   };
 }
 
-/** The whole time without an acknowledged put around the middle one of the requests, as a sentence. */
+/** Describes the gap between acknowledged puts that contains the median request. */
 function outageAround(recording: Recording, requests: readonly Unanswered[]): string | undefined {
   const at = requests[requests.length >> 1]?.last.at ?? 0;
   const times = answered(recording, "put")

@@ -4,7 +4,7 @@ import type { Cause } from "./diagnosis.ts";
 
 const LINES_MAX = 10;
 
-/** Of a longer line, only the beginning and the end are kept. */
+/** Longer lines are shortened in the middle. */
 const LINE_CHARACTERS_MAX = 500;
 
 /** Returns the last non-blank lines that the crashed process wrote to stderr, oldest first. */

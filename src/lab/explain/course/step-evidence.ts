@@ -1,5 +1,5 @@
-// The rules of the diagnosis, applied to one attempt at a step. A step sees only what clients get, but its trace may
-// prove that another rule is broken, or that the step's own rule was kept.
+// Applies the diagnosis rules to one attempt at a step. A step checks only the responses to clients, but its trace may
+// prove that another rule was violated, or that the step's own rule was followed.
 import type { Steps } from "../../../base/index.ts";
 import { classifyMessage } from "../recording/message-meaning.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
@@ -16,33 +16,33 @@ import { explainWrongGet, type WrongGet, wrongGetsOf } from "./wrong-gets.ts";
 
 /** Facts of a trace, and the mistakes that they concern. */
 export interface Evidence {
-  /** Whole sentences. */
+  /** The facts, in complete sentences. */
   readonly text: string;
   /** The mistakes that fit the facts, the most likely first. */
   readonly fitting: readonly MistakeKind[];
   /** The mistakes that the facts exclude as the cause. */
   readonly refuted: readonly MistakeKind[];
-  /** The facts prove one of the fitting mistakes, without a guess at the meaning of the messages. */
+  /** Whether the facts prove one of the `fitting` mistakes, without guessing what the messages mean. */
   readonly isCertain: boolean;
 }
 
-/** What the trace of one attempt shows. */
+/** The findings from the trace of one attempt. */
 export interface StepEvidence {
   /** The exit of a replica that ended the attempt. */
   readonly crash: Pick<RuleFinding, "kind" | "stderr"> | undefined;
-  /** A rule of elections that is broken. */
+  /** A violation of an election rule. */
   readonly election: Evidence | undefined;
-  /** A put that was acknowledged before a majority can have stored it. */
+  /** A put that was acknowledged before a majority could have stored it. */
   readonly earlyAnswer: Evidence | undefined;
   /** The facts behind a wrong answer to a get. */
   readonly wrongGet: Evidence | undefined;
-  /** A connected majority without a leader, up to the end. */
+  /** A connected majority that still had no leader when the attempt ended. */
   readonly leaderless: Evidence | undefined;
   /** Vote requests to which no replica ever replied. */
   readonly noReplies: Evidence | undefined;
 }
 
-/** A shorter time without a leader may be one of many elections in a longer stall. */
+/** The minimum leaderless period to report. A shorter one may be just one of many elections in a longer stall. */
 const LEADERLESS_MS = 5000;
 
 /** A step has too few puts to distinguish these. */
@@ -51,7 +51,7 @@ const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-co
 /** The causes of a wrong get that the messages can prove. */
 const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
 
-/** Fields that may differ between two messages of one meaning. */
+/** Fields that may differ between two equivalent messages. */
 const INCIDENTAL = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
 
 /** Examines the trace of an attempt. Call it after the last event. */
@@ -62,7 +62,7 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   yield;
   const isPlain = isPlainDialect(recording);
   yield;
-  // Unless appends show their values, those that carry one may have gone unnoticed.
+  // If values are not visible in appends, the replication of a put may have gone undetected.
   const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
   const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
@@ -79,7 +79,7 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
 
 /**
  * Returns the finding that a step's recorded proof describes, unless the proof is about a wrong get. The wording of a
- * proof depends on the protocol and on the release that recorded it, so the finding is identified by its first time.
+ * proof depends on the protocol and on the release that recorded it, so the two are matched by their first timestamp.
  */
 export function findingOfProof(recording: Recording, proof: string): RuleFinding | undefined {
   const firstTimeIn = (text: string) => text.match(/\d+\.\d{3} s/)?.[0];
@@ -110,9 +110,9 @@ function brokenElection(recording: Recording, leaderships: readonly LeadershipSp
 }
 
 /**
- * Whether the names in the messages say what their behaviour shows, and each vote and append names its term. A campaign
- * must also have one kind of request, and all granted votes one form: a second kind may be a pre-vote, which binds no
- * voter, and a second form may be a refusal, such as `success: true, granted: 0`.
+ * Whether the messages can be interpreted reliably: their names match their observed behaviour, and every vote and
+ * append has a term. Each election must also use one request format, because a second format may be a non-binding
+ * pre-vote. All granted votes must have one format, because a second may be a rejection (`success: true, granted: 0`).
  */
 function isPlainDialect(recording: Recording): boolean {
   const isAsNamed = (learned: RecordedPeerMessage): boolean => {
@@ -166,7 +166,7 @@ function wrongGetEvidence(
   };
 }
 
-/** The replica that missed a put in its answer had accepted that put as a follower. */
+/** Finds evidence that the replica whose get missed a put had accepted that put as a follower. */
 function receiptOfMissedPut(
   recording: Recording,
   { get, put }: WrongGet,
@@ -177,7 +177,7 @@ function receiptOfMissedPut(
     .peersBetween(put.event, get.ok.event)
     .filter(({ from, kind, isAnswer }) => from === reader && kind === "append" && isAnswer);
   const receipt = replies.findLast(({ isYes, request }) => isYes === true && request?.puts.includes(put));
-  // A refusal of another leader's append may be for its term.
+  // Ignore rejections sent to other leaders, which may be due to a stale term.
   const refusal = replies.findLast(({ isYes, to }) => isYes === false && to === receipt?.to);
   if (receipt === undefined || (refusal?.event ?? 0) > receipt.event) return undefined;
   const confirmed = `confirmed an append with the put ${markOf(put)} at ${seconds(receipt.at)}`;

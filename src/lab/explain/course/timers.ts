@@ -18,19 +18,19 @@ import {
 import { isMistake } from "./mistakes.ts";
 import { answered, markOf } from "./replication.ts";
 
-/** A slow machine causes an election now and then; a mistake causes them all the time. */
+/** The minimum number of unnecessary elections to report. A slow machine can cause a few. */
 const NEEDLESS_MIN = 4;
 
-/** Election timeouts below this compete with the scheduling of processes. */
+/** Intervals below this are comparable to process scheduling delays. */
 const SHORT_MS = 100;
 
-/** An election can cost the requests that are sent this close to it. */
+/** An election can disrupt requests that are sent within this time of it. */
 const DISRUPTED_MS = 500;
 
 /** An election that a follower started while its leader ran and no message between them was lost. */
 interface Needless {
   readonly campaign: RecordedPeerMessage;
-  /** The last append that it had received. */
+  /** The last append that the follower received. */
   readonly last: RecordedPeerMessage;
   readonly silenceMs: number;
 }
@@ -92,10 +92,10 @@ function asNeedlessElection(
 /** A replica may start an election before it first waits for a datagram. */
 const STARTUP_MS = 1000;
 
-/** Timers would have broken a silence of this length. */
+/** Replicas with working timers are never silent for this long. */
 const IDLE_MS = 3000;
 
-/** Replicas that hold elections, but only ever send right after a datagram has reached them. */
+/** Detects replicas that hold elections, but send messages only immediately after receiving a datagram. */
 export function blockingReceive(recording: Recording): RuleFinding | undefined {
   const { events, peers } = recording;
   const woken = peers.find(({ at }, place) => at - (peers[place - 1]?.at ?? 0) > IDLE_MS);
@@ -123,7 +123,7 @@ export function blockingReceive(recording: Recording): RuleFinding | undefined {
 const LEADERLESS_MS = 3000;
 const SAMPLE_MS = 50;
 
-/** The long times without a leader in which clients asked and a majority was connected. */
+/** Finds long periods without a leader during which clients sent requests and a majority was connected. */
 export function leaderlessPeriods(recording: Recording): readonly StallFinding[] {
   const ends = new Map<number, number>();
   let from = recording.operations.all[0]?.invoked.at ?? Infinity;
@@ -183,7 +183,7 @@ function withMissingRetry(recording: Recording, period: Period, finding: RuleFin
   };
 }
 
-/** A correct candidate can miss a victory by chance: this many times, or in one of this many elections. */
+/** A correct candidate may occasionally fail to win despite enough votes: up to this count, or at this rate. */
 const MISSED_VICTORIES = { countMax: 2, oneIn: 10 };
 
 /** Candidates that restart their elections faster than this leave no time for the votes. */
@@ -191,7 +191,7 @@ const ELECTION_INTERVAL_MS_MIN = SHORT_MS / 2;
 
 const ELECTIONS_SHOWN = 3;
 
-/** An election, and the replicas that can have voted for its candidate. */
+/** An election, and the replicas that could have voted for its candidate. */
 interface ElectionResult {
   readonly campaign: RecordedPeerMessage;
   readonly voters: readonly string[];

@@ -16,11 +16,11 @@ const ENOUGH_MS = 1000;
 /** A leader's messages are examined for this long after a put. */
 const EXAMINED_MS = 3000;
 
-/** A repair that takes this many rounds is stuck or slow. */
+/** Log repair is considered stuck or slow after this many rejections. */
 const ROUNDS_MIN = 3;
 
 type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
-  /** Follows "7 of 9 unanswered requests". */
+  /** Completes a sentence that starts like "7 of 9 unanswered requests". */
   readonly words: string;
 };
 
@@ -30,7 +30,7 @@ const AT_LEADER: Circumstance = {
   candidates: ["commit-stalled", "no-backtracking", "requests-dropped"],
 };
 
-/** In the order of their last attempts. */
+/** Returns the unanswered requests, ordered by the time of their last attempt. */
 export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
   const unanswered = operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
@@ -39,7 +39,7 @@ export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
   return unanswered.toSorted((one, other) => one.last.at - other.last.at);
 }
 
-/** Requests that got the answer "fail". The trace keeps only some attempts of each, so the answers aren't counted. */
+/** Reports the requests that received "fail". It counts requests, because the recording omits some retries. */
 export function failAnswers({ operations }: Recording): RuleFinding | undefined {
   const failed = operations.all.flatMap(
     ({ attempts }) => attempts.flatMap(({ answers }) => answers).find(({ type }) => type === "fail") ?? [],
@@ -56,16 +56,15 @@ export function failAnswers({ operations }: Recording): RuleFinding | undefined 
 }
 
 /**
- * One finding per suspected mistake, or per circumstance that suggests none. `total` counts all unanswered requests of
- * the run.
+ * Groups unanswered requests into findings by suspected mistake, or by circumstance if no mistake is suspected. `total`
+ * is the number of unanswered requests in the whole run.
  */
 export function byCircumstance(
   recording: Recording,
   unanswered: readonly Unanswered[],
   total: number,
 ): readonly ClaimingFinding[] {
-  // Requests queue behind a stalled put, so they share the circumstance of the last one that was examined at their
-  // leader.
+  // Requests queue behind a stalled put, so reuse the result for the last put that was examined at the same leader.
   const examined = new Map<LaneSpan | undefined, { readonly at: number; readonly circumstance: Circumstance }>();
   const atLeader = ({ request, last }: Unanswered): Circumstance => {
     const leadership = recording.inferredLane(last.to).at(last.at);
@@ -97,7 +96,7 @@ export function byCircumstance(
   });
 }
 
-/** Undefined if the request stayed with a leader that had the time and the majority to serve it. */
+/** Classifies an unanswered request. Returns undefined if it reached a stable leader that had a majority. */
 function awayFromLeader(
   recording: Recording,
   { request, last }: Unanswered,
@@ -128,7 +127,7 @@ function awayFromLeader(
   return isLasting ? undefined : held("went to a replica that did not stay the latest leader for a second");
 }
 
-/** The start of the last put that was acknowledged promptly. The cluster recovered from everything before it. */
+/** Returns the start time of the last promptly acknowledged put. By then, the cluster had recovered from any fault. */
 function lastServedAt(recording: Recording): number {
   return (
     answered(recording, "put").findLast(({ invoked, ok }) => ok.at < invoked.at + ENOUGH_MS)?.invoked.at ?? -Infinity

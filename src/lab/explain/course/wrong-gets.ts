@@ -15,7 +15,7 @@ export interface WrongGet {
   readonly source: TracedOperation | undefined;
 }
 
-/** Each costs a pass over the messages, and this many show the pattern. */
+/** The maximum number of incorrect gets to examine, because each requires a pass over the messages. */
 const EXAMINED_MAX = 40;
 
 /** The gets that the runner rejected, and those that returned a value that was overwritten before they began. */
@@ -42,7 +42,7 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
   });
 }
 
-/** A wrong get with the most frequent reason. */
+/** Finds the most common cause of the incorrect gets, and returns one example. */
 export function explainWrongGets(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
@@ -55,7 +55,7 @@ export function explainWrongGets(
   return example && { ...example, failedRequests: (wrong.length * same.length) / findings.length };
 }
 
-/** One wrong get, with its reason. */
+/** Explains one incorrect get. */
 export function explainWrongGet(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
@@ -84,7 +84,7 @@ export function explainWrongGet(
   return { title, ...reason, proof: proofs.filter(Boolean).join(" "), steps: [...steps, last] };
 }
 
-/** The get returned the value of a put that was sent after the expected one, or not acknowledged yet. */
+/** Explains a get that returned the value of a put that was sent after the expected one, or not acknowledged yet. */
 function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: TracedOperation): Reason {
   const { ok, attempts } = source;
   const name = `The put ${markOf(source)}`;
