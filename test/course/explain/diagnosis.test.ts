@@ -1,5 +1,5 @@
-// The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same
-// cause.
+// Tests the diagnosis on short, scripted runs. Each mistake is paired with a similar run that must be diagnosed
+// differently.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { diagnose, Recording } from "../../../src/lab/explain/index.ts";

@@ -1,4 +1,4 @@
-// Writes down a run as trace events, for tests of the diagnosis: times in seconds, five replicas.
+// Builds the trace of a five-replica run, for tests of the diagnosis. Times are in seconds.
 
 import { type Diagnosis, diagnose, Recording } from "../../../src/lab/explain/index.ts";
 import type { JsonValue, TraceEvent, VerdictEvent } from "../../../src/lab/trace/index.ts";
@@ -16,7 +16,7 @@ export function recorded(events: readonly TraceEvent[], verdict?: Omit<VerdictEv
   return recording;
 }
 
-/** The diagnosis of a run that failed these checks; without any, it passed. */
+/** Diagnoses a run that failed the given checks, or that passed if none are given. */
 export function diagnosisOf(run: Run, ...checks: readonly string[]): Diagnosis {
   const failed = checks.map((name) => ({ name, detail: "too many" }));
   return diagnose(recorded(run.events, { passed: checks.length === 0, failed }));
@@ -39,13 +39,13 @@ export function storedPut(run: Run, at: number, { value = "v", key = "K", follow
   answer(at + 0.002);
 }
 
-/** Gathers events; every method that names a time expects it not to go back. */
+/** Collects trace events. Call the methods in chronological order. */
 export class Run {
   readonly events: TraceEvent[] = [];
   #id = 0;
   #operation = 0;
 
-  /** A message between replicas that arrives at once, or never. `more` are fields of its own. */
+  /** Adds a message between replicas that is delivered immediately, or lost. `more` contains extra fields. */
   peer(
     at: number,
     from: string,
@@ -68,8 +68,8 @@ export class Run {
   }
 
   /**
-   * A candidate asks all others for their votes; `voters` grant them, the others refuse. It leads when they are a
-   * majority, or `leads`.
+   * Adds an election in which only `voters` grant their votes. If `leads` is true, the candidate then sends a
+   * heartbeat. By default, it does so if it has a majority.
    */
   elect(
     at: number,

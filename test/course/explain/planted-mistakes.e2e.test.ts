@@ -1,5 +1,5 @@
-// Mistakes planted in a plain Raft replica in Python, as real processes: the report must name each of them, and nothing
-// in the same replica without a mistake.
+// Injects bugs into a simple Python Raft replica, and runs it as real processes. The report must identify each bug, and
+// must report none for the correct replica.
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -7,19 +7,19 @@ import { skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { type Case, type CaseResult, runCases } from "../runs.ts";
 
-/** A run can pass by luck, and on a busy machine an election may take the time in which a mistake would show. */
+/** Several seeds are tried, because a buggy replica can pass by chance, or a slow election can hide the bug. */
 const SEEDS = ["1", "2", "3", "4"];
 
 const IDS = ["0000", "0001", "0002", "0003", "0004"];
 
-/** The leader is alone for two seconds. */
+/** The leader is isolated for two seconds. */
 const ISOLATION = [
   { type: "part_oneway", time: 3, from: "leader", to: "others" },
   { type: "part_oneway", time: 3, from: "others", to: "leader" },
   { type: "part_end", time: 5 },
 ];
 
-/** Two replicas miss what the others store; then these lose their leader, and the two are back. */
+/** Two replicas miss entries during a partition. Then the leader is killed, and the partition heals. */
 const OUTDATED_MINORITY = [
   { type: "part_easy", time: 2 },
   { type: "kill_leader", time: 4 },
@@ -72,7 +72,7 @@ describe("a replica in Python with a planted mistake", { skip: skipWithout("pyth
   }
 });
 
-/** Whether the run has failed, and says why. */
+/** Whether the run failed, and its first cause matches `named`. */
 function isNamed(outcome: CaseResult | undefined, named: RegExp): boolean {
   if (outcome === undefined || outcome.failed.length === 0) return false;
   return outcome.result.causes?.slice(0, 1).some(({ kind, text }) => named.test(`${kind}: ${text}`)) ?? false;

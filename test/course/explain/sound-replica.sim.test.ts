@@ -1,4 +1,4 @@
-// A sound replica in the course's configs and in worlds full of faults: the diagnosis must accuse it of no broken rule.
+// Runs a correct replica in the course's configs and under random faults. The diagnosis must report no violation.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -31,7 +31,7 @@ for (const kills of ["nobody", "anybody"] as const) {
   });
 }
 
-/** The proven mistakes in a run, apart from those that only cost a tier. */
+/** Returns the proven mistakes in a run, except those that only lower the performance score. */
 function accusations(config: CourseConfig, seed: string): readonly string[] {
   const recording = new Recording();
   recording.add(runEventOf(config, { seed, producer: "test" }));

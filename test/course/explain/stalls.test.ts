@@ -1,4 +1,4 @@
-// The diagnosis of hand-written runs that leave requests unanswered, on a quiet machine and on a busy one.
+// Tests the diagnosis of scripted runs that leave requests unanswered, on a quiet machine and on a busy one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { diagnose } from "../../../src/lab/explain/index.ts";
@@ -127,8 +127,8 @@ test("replicas that only a datagram wakes are suspected of waiting without a tim
 });
 
 /**
- * A message before a hello, and an election every second for 20 s, during the first `seconds` of which the runner is
- * late.
+ * Builds a run with a message before a hello, and one election per second for 20 s. The runner is delayed during the
+ * first `seconds`.
  */
 function churning(
   { seconds, ...lateness }: Readonly<Record<"seconds" | "totalMs" | "longestMs", number>>,

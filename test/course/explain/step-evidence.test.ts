@@ -1,4 +1,4 @@
-// Findings that may fail a step must not rest on a guess at what the messages mean.
+// Tests that a finding fails a step only if the messages are unambiguous.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finish } from "../../../src/base/index.ts";

@@ -9,7 +9,7 @@ type Fields = Readonly<Record<string, JsonValue>>;
 const WRONG = "incorrect answers";
 const STALLED = "unanswered puts";
 
-/** The causes of a passed run in which `replicate` alone brings a put from 0000 to two followers. */
+/** Returns the causes for a passed run in which only `replicate` sends a put from 0000 to two followers. */
 function afterReplicating(replicate: (run: Run, follower: string) => void): readonly string[] {
   const run = led();
   storedPut(run, 4, { value: "earlier" });
@@ -22,7 +22,7 @@ function afterReplicating(replicate: (run: Run, follower: string) => void): read
   return kindsOf(diagnosisOf(run));
 }
 
-/** A candidate asks the voters, and each answers. */
+/** Adds a candidate's vote requests, and each voter's reply. */
 function poll(run: Run, at: number, candidate: string, voters: readonly string[], { ask = {}, answer = {}, term = 1 }) {
   const envelope = { leader: "FFFF", term };
   for (const to of voters) run.peer(at, candidate, to, { ...envelope, type: "RequestVote", more: ask });

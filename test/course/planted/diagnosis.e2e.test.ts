@@ -1,5 +1,5 @@
-// The diagnosis of known mistakes in every dialect. It must name the mistake first, say nothing false, and accuse no
-// correct replica.
+// Tests the diagnosis of injected bugs in every message format (dialect). It must list the injected bug first, make no
+// false statement, and report no bug in a correct replica.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type CauseKind, type Diagnosis, diagnose, plainText, Recording } from "../../../src/lab/explain/index.ts";
@@ -15,7 +15,7 @@ const DIALECT_NAMES = Object.keys(DIALECTS) as DialectName[];
 const SEEDS = Array.from({ length: 12 }, (_, at) => String(at + 1));
 const FAILED_RUNS = 2;
 
-/** Kinds that report a lost tier or too little evidence, and no broken rule. */
+/** Kinds that indicate a lower score or insufficient evidence, rather than a violation. */
 const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "requests-dropped", "unknown"];
 
 const checkedClaims = new Set<string>();
@@ -60,7 +60,7 @@ test("each form of claim was checked, so the patterns still match the diagnosis'
   assert.deepEqual([...checkedClaims].sort(), Object.keys(CLAIMS).sort());
 });
 
-/** Diagnoses a run, and asserts that all it calls proven is true. `report` describes the run for a failure. */
+/** Diagnoses a run, and asserts that every proven claim is true. `report` describes the run for assertion messages. */
 function checkedDiagnosis(plant: Plant): Diagnosis & { readonly report: string } {
   const { dialect, mistake, config, seed } = plant;
   const { events, result, truth } = runPlanted(plant);

@@ -1,9 +1,9 @@
-// Message dialects of the test replica. The course prescribes nothing between replicas, so every student invents one.
+// The message formats (dialects) of the test replica. The course leaves the format between replicas to each student.
 import assert from "node:assert/strict";
 import { unreachable } from "../../../src/base/index.ts";
 import type { Entry, Rpc } from "./rpcs.ts";
 
-/** The format of a replica's messages, and the habits that shape its traffic. */
+/** A replica's message format, and the design choices that affect its traffic. */
 export interface Dialect {
   /** Vote requests and appends go to FFFF, not to each peer. */
   readonly broadcasts: boolean;
@@ -11,7 +11,7 @@ export interface Dialect {
   readonly batches: boolean;
   /** Gets become entries of the log. Otherwise a round of heartbeats confirms them. */
   readonly logsGets: boolean;
-  /** The message's type and fields; undefined if this dialect stays silent instead. */
+  /** Returns the message's type and fields, or undefined if this dialect does not send the message. */
   encode(rpc: Rpc): object | undefined;
 }
 

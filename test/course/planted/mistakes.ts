@@ -1,4 +1,4 @@
-// The mistakes that the test replica can make, each with the kind that describes it and a world in which it fails runs.
+// The bugs that can be injected into the test replica, each with its expected diagnosis and a scenario that exposes it.
 import type { CauseKind } from "../../../src/lab/explain/course/mistakes.ts";
 
 const IDS = ["0000", "0001", "0002", "0003", "0004"];
@@ -8,7 +8,7 @@ const IDS = ["0000", "0001", "0002", "0003", "0004"];
  */
 const SPLITS = [...[1, 3.5, 6].map((time) => ({ type: "part_hard", time })), { type: "part_end", time: 8 }];
 
-/** The settings in which the worlds' configs differ. */
+/** The config overrides of each test scenario. */
 export const WORLDS = {
   calm: { lifetime: 5, requests: 80 },
   /** A storm of redirects ends the run after 50 times `max_packets`. */
@@ -69,7 +69,7 @@ export const MISTAKES = {
 
 export type Mistake = keyof typeof MISTAKES;
 
-/** Mistakes that random runs seldom show, and steps do. */
+/** Bugs that the steps detect, but random runs rarely expose. */
 export type RareMistake =
   | "sends-no-heartbeats"
   | "has-no-timers"
@@ -109,7 +109,7 @@ export type UnseenMistake =
   | "keeps-entries-after-conflict"
   | "cuts-above-commit-index";
 
-/** Designs that are safe, although the paper's differs. */
+/** Designs that differ from the paper, but are safe. */
 export type Habit = "fails-without-leader" | "applies-only-as-leader";
 
 export type Deviation = Mistake | RareMistake | UnseenMistake | Habit;

@@ -1,4 +1,4 @@
-// One run of the test replica in virtual time: its trace, its result, and what really happened.
+// Runs the test replica in virtual time, and returns the trace, the result and the ground truth.
 import assert from "node:assert/strict";
 import {
   type CourseConfig,
@@ -42,7 +42,7 @@ export function runPlanted({ dialect, mistake, config, seed }: Plant): PlantedRu
   const result = runVirtually({
     config,
     seed,
-    // With a faster network, a loop of redirects costs most of the time.
+    // With a faster network, redirect loops would dominate the test's running time.
     hop: { base: 1, jitter: 0.5 },
     observe: (event) => events.push(event),
     makeReplica: (options) => {

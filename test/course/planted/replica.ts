@@ -13,7 +13,7 @@ const ELECTION_TIMEOUT_MS = { from: 400, to: 800 };
 const ENTRIES_MAX = 50;
 const DATAGRAM_BYTES_MAX = 65_507;
 
-/** Mistakes that show only if a leader without a majority stays in office, which the paper allows. */
+/** Mistakes that show only if a leader without a majority does not step down, which the paper allows. */
 const UNCHECKED_QUORUM = new Set<Deviation | undefined>([
   "answers-before-commit",
   "commits-on-minority",
@@ -50,11 +50,11 @@ interface Progress {
   matchIndex: number;
   round: number;
   heardAt: number;
-  /** The last index of the latest append to it. Only a leader that takes a reply as confirming that one reads this. */
+  /** The last index in the latest append to this follower. Used only by the bug "confirms-last-sent". */
   sentIndex?: number;
-  /** The first index of the last append that answered a refusal. */
+  /** The first index of the last append that was sent after a rejection. */
   retriedFrom?: number;
-  /** Whether it has refused an append since the last heartbeat. Only a leader that backs up slowly notes this. */
+  /** Whether the follower has rejected an append since the last heartbeat. Used only by the bug "backs-up-slowly". */
   isLagging?: boolean;
 }
 
@@ -323,7 +323,7 @@ export class PlantedReplica implements VirtualReplica {
   #onAppend(leader: string, { term, prevLogIndex, prevLogTerm, entries, leaderCommit, round }: Append): void {
     const { currentTerm, log, commitIndex } = this.#disk;
     const reply = (success: boolean, index: number) =>
-      // A reply to an older term confirms no round of the current one.
+      // A reply to a request from an older term must not confirm a read round in the current term.
       this.#send(leader, {
         type: "Appended",
         term: currentTerm,
@@ -381,7 +381,7 @@ export class PlantedReplica implements VirtualReplica {
     this.#answerReads();
   }
 
-  /** The index that this leader takes a successful reply to confirm. */
+  /** Returns the index that this leader treats as acknowledged by a successful reply. */
   #confirmedBy({ sentIndex = 0 }: Progress, index: number): number {
     if (this.#mistake === "confirms-whole-log") return this.#disk.log.length - 1;
     return this.#mistake === "confirms-last-sent" ? sentIndex : index;
@@ -389,7 +389,7 @@ export class PlantedReplica implements VirtualReplica {
 
   #backUp(follower: string, progress: Progress, followerCommit: number): void {
     const nextIndex = Math.min(Math.max(followerCommit, progress.matchIndex) + 1, this.#disk.log.length);
-    // After a mistake even committed entries can differ, and the same append would be refused forever.
+    // With an injected bug, even committed entries can differ, and the same append would be rejected forever.
     progress.nextIndex = nextIndex === progress.retriedFrom ? Math.max(1, nextIndex - this.#entriesMax) : nextIndex;
     progress.retriedFrom = progress.nextIndex;
     this.#sendAppend(follower, progress.nextIndex);
@@ -440,7 +440,7 @@ export class PlantedReplica implements VirtualReplica {
     return this.#termAt(this.#disk.commitIndex) === this.#disk.currentTerm;
   }
 
-  /** A majority, unless the replica's mistake is one of the two that miscount it. */
+  /** Returns the quorum size, which is a majority unless one of the bugs in `miscounts` is injected. */
   #quorum(miscounts?: { readonly tooFew: Mistake; readonly all: Mistake }): number {
     const replicas = this.#others.length + 1;
     const majority = Math.floor(replicas / 2) + 1;

@@ -1,4 +1,4 @@
-// The record of what really happened inside the test replicas, and the check of a diagnosis's sentences against it.
+// Records the ground truth inside the test replicas, and checks the statements of a diagnosis against it.
 import type { Entry, Request } from "./rpcs.ts";
 
 export type Role = "follower" | "candidate" | "leader";
@@ -12,7 +12,7 @@ export interface Truth {
   readonly answers: { replica: string; request: Request; role: Role; confirmers: readonly string[] }[];
 }
 
-/** A form of sentence about the replicas' inner state. The groups of the pattern are the arguments of `holds`. */
+/** A kind of statement about the replicas' internal state. The pattern's capture groups are passed to `holds`. */
 interface Claim {
   readonly pattern: RegExp;
   holds(truth: Truth, ...words: (string | undefined)[]): boolean;
@@ -71,12 +71,12 @@ function votersOf({ votes }: Truth, candidate: string | undefined, term: string 
   return votes.filter((vote) => vote.candidate === candidate && isIn(term, vote)).map(({ voter }) => voter);
 }
 
-/** A sentence that names no term fits every term. */
+/** Whether the term in a statement matches. A statement without a term matches every term. */
 function isIn(named: string | undefined, { term }: { readonly term: number }): boolean {
   return named === undefined || Number(named) === term;
 }
 
-/** A diagnosis marks a request by the beginning of its MID. */
+/** Finds a response by the MID prefix that the diagnosis uses as a label. */
 function answerOf({ answers }: Truth, replica: string | undefined, mark = "") {
   return answers.find((answer) => answer.replica === replica && answer.request.MID.startsWith(mark));
 }

@@ -16,9 +16,7 @@ const NODE = `python3 ${JSON.stringify(path.join(ROOT, "test/course/replicas/mae
 const SYNTAX = /--replica|replica-output|replicas\/|"(?:replicas?|config)":|:"ok"|name="redirect"|^# .*/gm;
 const REPORTS = ["json", "junit", "gradescope"].map((format) => `--report=${format}=${format}`);
 
-/**
- * Runs steps on our node with these arguments. Neither the output nor a log or a trace may have a word of the course.
- */
+/** Runs steps on the test node, and asserts that the output, logs and traces contain no course terminology. */
 async function steps(names: readonly string[], choice = "") {
   const cwd = temporaryDirectory();
   const flags = ["--protocol=maelstrom", "--seed=1", ...REPORTS, "--replica", `${NODE} ${choice}`];

@@ -1,4 +1,4 @@
-// The steps against known replicas in every dialect: each mistake fails its step, and correct replicas pass them all.
+// Runs the steps in every message format: each injected bug fails its step, and correct replicas pass all steps.
 // docs/evidence/reliability.md cites this test. KEELSON_SEEDS=1..20 runs more seeds.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

@@ -1,4 +1,4 @@
-// The review of an attempt by its trace: a proven breach fails any step, and refuted advice is withheld.
+// Tests the trace review of an attempt: a proven violation fails any step, and advice that does not apply is omitted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explanationLines } from "../../../src/course/report/index.ts";

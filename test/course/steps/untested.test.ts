@@ -1,4 +1,4 @@
-// The end of a full pass: what remains untested.
+// Tests the list of untested behavior that is printed after all steps pass.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The verdicts of steps: when an attempt counts, what the client accepts, and what the reports and the trace say.
+// Tests step verdicts: retries, the client's consistency check, and the contents of reports and traces.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -185,7 +185,7 @@ test("the manual has every option, and every step in order, marked if it is stri
     assert.ok(lesson === undefined || page("lab/playground").includes(`| \`${lesson}\` |`));
 });
 
-/** Replicas that answer requests with the words of a history. */
+/** Creates replicas that respond to requests according to a scripted history. */
 function answering(words: readonly string[]): Replicas {
   return () => ({
     makeReplica: ({ id }) => {

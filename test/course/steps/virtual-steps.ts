@@ -1,4 +1,4 @@
-// Steps in virtual time, on the test replica or on Keelson's own.
+// Runs steps in virtual time, on the test replica or on Keelson's own replica.
 import assert from "node:assert/strict";
 import { finish } from "../../../src/base/index.ts";
 import { CourseReplica, courseSettings } from "../../../src/course/replica/index.ts";
@@ -13,7 +13,7 @@ import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";
 import type { Deviation, Mistake, RareMistake } from "../planted/mistakes.ts";
 import { emptyDisk, PlantedReplica } from "../planted/replica.ts";
 
-/** Gives the replicas of one attempt. */
+/** Creates the replicas of one attempt. */
 export type Replicas = () => Omit<VirtualHostOptions, "seed">;
 
 /** The step that tests for each mistake. No step restarts a replica. */
@@ -84,7 +84,10 @@ export function planted(dialect: DialectName, mistake?: Deviation, entriesMax?: 
   };
 }
 
-/** It has pre-vote and leases, sends each entry to two followers only, and campaigns early only if a client waits. */
+/**
+ * Keelson's replica uses pre-vote and leases, sends each entry to only two followers, and starts an election early only
+ * if a client is waiting.
+ */
 export const ownReplica: Replicas = () => ({
   tickMs: courseSettings.raft.tickMs,
   makeReplica: (options) => new CourseReplica(options),
