@@ -23,7 +23,7 @@ import { type Step, withholdsAdvice } from "./step.ts";
 /** The steps up to this one let a leader answer from its own map, without a log. */
 const LAST_WITHOUT_LOG = "store";
 
-const GUESS = "That is a guess, because the names and fields of the messages leave their meaning open.";
+const GUESS = "That is a guess, because the tester cannot reliably interpret your message types and fields.";
 
 const NO_REPLIES_ADVICE =
   "Your replicas already start elections. Log every incoming message, to check that a vote request reaches its " +
@@ -59,7 +59,7 @@ function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
   const suspects = facts.fitting
     .map(mistakeOf)
     .map(({ mistake, check }) => `Possible: ${mistake}. To check, ${check}.`);
-  const otherAdvice = ["This step's rule doesn't explain these facts.", ...suspects].join("\n");
+  const otherAdvice = ["A violation of this step's rule would not explain this trace.", ...suspects].join("\n");
   return { ...attempt, proof: facts.text, otherAdvice };
 }
 

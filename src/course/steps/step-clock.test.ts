@@ -7,7 +7,7 @@ for (const [stalls, gapsMs, isDisturbed] of [
   ["one stall above the tolerance", [160], true],
   ["short stalls for over a fifth of the time", [140, 140, 140, 140, 140], true],
 ] as const) {
-  test(`a period with ${stalls} is ${isDisturbed ? "disturbed" : "undisturbed"}`, () => {
+  test(`StepClock reports a period with ${stalls} as ${isDisturbed ? "disturbed" : "undisturbed"}`, () => {
     const clock = new StepClock();
     clock.advanceTo(1000);
     const wasDisturbed = clock.watchStalls(150);

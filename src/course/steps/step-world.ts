@@ -27,7 +27,7 @@ const DATAGRAMS_MAX = 200_000;
 const DUPLICATES_NOTED = 200;
 
 const HIDDEN_VALUES =
-  "The tester follows a put by its value, but found no value in the messages between replicas. If your log entries " +
+  "The tester tracks a put by its value, but found no value in the messages between replicas. If your log entries " +
   "are binary or compressed, send them as plain JSON while you run the steps.";
 
 /** The options of a StepWorld. */
@@ -112,7 +112,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     this.#resumeAfter(now, () => {
       this.fleet.end(replica, "died");
       this.#observe({ type: "crash", at: now, replica, detail: how });
-      throw new AttemptEnded("exited", `${replica} exited by itself: ${how}`);
+      throw new AttemptEnded("exited", `${replica} exited unexpectedly: ${how}`);
     });
   }
 
@@ -137,7 +137,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const { reachedTest, staged } = this.#cluster;
     const notes = [...this.#cluster.notes];
     const { duplicates } = this.counts;
-    const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
+    const repeated = `The replicas sent ${duplicates} duplicate responses. This is allowed, but the grader counts duplicates.`;
     if (this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED) notes.push(repeated);
     if (this.#end.outcome === "not-staged" && this.#traffic.hidesValues && needsLog(this.#step))
       notes.push(HIDDEN_VALUES);
@@ -188,8 +188,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
     if (++this.#datagrams > DATAGRAMS_MAX) {
       const flood = `The replicas sent ${DATAGRAMS_MAX} datagrams in ${durationText(now)}`;
-      confirm(this.#protocol.isGraded, `${flood}, which is more than a step records.`);
-      breach(`${flood}; the course stops a run far earlier.`);
+      confirm(this.#protocol.isGraded, `${flood}, which is more than a step can record.`);
+      breach(`${flood}; the course's message limit is much lower.`);
     }
     switch (parsed.kind) {
       case "hello":

@@ -23,25 +23,25 @@ function elected({ ask, askNames, beat, beatNames }: Record<"ask" | "askNames" |
 const USUAL = { ask: "rv", askNames: "FFFF", beat: "ae", beatNames: "0000" };
 
 for (const [habit, change] of Object.entries({
-  "the usual habit": {},
+  "conventional leader fields": {},
   "candidates that name themselves": { askNames: "0000" },
-  "leaders that name no one": { beatNames: "FFFF" },
+  "leaders that send FFFF as the leader": { beatNames: "FFFF" },
   "one type for all messages": { beat: "rv" },
 })) {
-  test(`one campaign and one heartbeat, with ${habit}`, () => {
+  test(`Traffic counts one election and one heartbeat with ${habit}`, () => {
     const { traffic } = elected({ ...USUAL, ...change });
     assert.deepEqual(traffic.of("0000"), { messages: 8, campaigns: 1, heartbeats: 1, ledLast: true });
   });
 }
 
-test("a deposed leader that still names itself is seen to campaign", () => {
+test("Traffic detects an election by a deposed leader that still reports itself as the leader", () => {
   const { traffic, send } = elected(USUAL);
   for (const id of ["0001", "0002", "0003"]) traffic.hearLeader(id, "0001");
   send("0000", "rv", "0000");
   assert.deepEqual([traffic.of("0000").campaigns, traffic.latestLeader(["0000"])], [2, undefined]);
 });
 
-test("with one type for all messages, replies to three replicas are no campaign", () => {
+test("Traffic does not count replies to three replicas as an election if all messages have one type", () => {
   const { traffic, send } = elected({ ...USUAL, beat: "rv" });
   for (const to of ["0000", "0002", "0003"]) send("0001", "rv", "0000", to);
   send("0001", "rv", "FFFF", "0002");

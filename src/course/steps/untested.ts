@@ -2,7 +2,8 @@
 
 /** The scenarios that no step covers. */
 export const NEVER_STAGED =
-  "No step restarts a replica, changes the members, or takes a snapshot. The configs measure messages and latency.";
+  "No step restarts a replica, changes the cluster membership, or takes a snapshot. The test configs measure " +
+  "message counts and latency.";
 
 /** The part of Maelstrom's workload that no step uses. */
 export const NEVER_SENT = "No step sends a `cas` request.";

@@ -20,7 +20,7 @@ function missedByNewLeader({ heartbeats }: { readonly heartbeats: number }): Run
   return run;
 }
 
-test("the verdict is the recorded one, and every failed check is a failure", () => {
+test("the diagnosis reports the recorded verdict and every failed check", () => {
   const run = led();
   storedPut(run, 5);
   assert.deepEqual(diagnosisOf(run), { verdict: "passed", failures: [], causes: [] });
@@ -33,7 +33,7 @@ test("the verdict is the recorded one, and every failed check is a failure", () 
   assert.deepEqual(kindsOf(failed), ["unknown"]);
 });
 
-test("a put that the new leader had received is not called lost, and each level has a line of its own", () => {
+test("the diagnosis does not report a replicated put as lost, and prints facts, guesses and advice separately", () => {
   const [cause] = diagnosisOf(missedByNewLeader({ heartbeats: 0 }), WRONG).causes;
   assert.deepEqual(
     cause?.text.split("\n").map((line) => line.slice(0, 60)),
@@ -41,18 +41,18 @@ test("a put that the new leader had received is not called lost, and each level 
       "0001 returned no value for a key that was written. 0001 answ",
       "Guess: a new leader answers gets before it has committed an ",
       "Also possible: followers don't apply committed entries, so a",
-      "If the guess is right: Append an empty entry after winning a",
+      "If the guess is right: Append a no-op entry after winning an",
     ],
   );
   assert.match(cause.proof, /The put had reached 0001 at 5\.001 s\./);
   assert.doesNotMatch(cause.text, /lost/);
 });
 
-test("a put whose commit the new leader could have known for long was not applied", () => {
+test("a new leader that misses a put committed long ago is diagnosed as entries-not-applied", () => {
   assert.deepEqual(kindsOf(diagnosisOf(missedByNewLeader({ heartbeats: 10 }), WRONG)), ["entries-not-applied?"]);
 });
 
-test("a probe proves that a value was not lost, but never that it was", () => {
+test("the diagnosis uses a final probe to rule out data loss, but never to prove it", () => {
   const proofAfter = (value: string, acknowledged: string): string => {
     const probe = { type: "probe", at: 9, key: "K", outcome: "ok", replica: "0001", value, acknowledged } as const;
     return diagnosisOf(missedByNewLeader({ heartbeats: 0 }).event(probe), WRONG).causes[0]?.proof ?? "";
@@ -62,7 +62,7 @@ test("a probe proves that a value was not lost, but never that it was", () => {
   assert.doesNotMatch(proofAfter("later", "later"), /probe/);
 });
 
-test("a leader that never received an acknowledged put points to the voters", () => {
+test("a leader that never received an acknowledged put is diagnosed as vote-without-log-check", () => {
   const run = led().event({ ...SPLIT, at: 4 });
   storedPut(run, 5);
   run.event({ type: "kill", at: 7, replica: "0000" }).event({ type: "heal", at: 7 });
@@ -73,7 +73,7 @@ test("a leader that never received an acknowledged put points to the voters", ()
   assert.deepEqual(kindsOf(diagnosisOf(run)), ["unknown"], "a passed run gets the facts without the guess");
 });
 
-test("a newer value is not called old", () => {
+test("a get that returns a newer value is not diagnosed as a stale read", () => {
   const run = led();
   const first = run.ask(5, "put", { to: "0000", value: "first" });
   run.replicate(5.001, "0000", OTHERS, { value: "first" });
@@ -85,7 +85,7 @@ test("a newer value is not called old", () => {
   assert.doesNotMatch(diagnosis.causes[0]?.text ?? "", /\bold/);
 });
 
-test("an unacknowledged value is uncommitted only if no majority can have it", () => {
+test("apply-before-commit is proven only if a majority cannot have stored the returned value", () => {
   const read = (followers: readonly string[]): readonly string[] => {
     const run = led();
     run.ask(5, "put", { to: "0000", value: "new" });
@@ -96,7 +96,7 @@ test("an unacknowledged value is uncommitted only if no majority can have it", (
   assert.deepEqual([read(["0001"]), read(OTHERS)], [["apply-before-commit"], ["apply-before-commit?"]]);
 });
 
-test("a leader that was elected again has inherited the put that it took before", () => {
+test("a re-elected leader that returns its own unacknowledged put is diagnosed as unacknowledged-put", () => {
   const run = led();
   run.ask(5, "put", { to: "0000", value: "new" });
   run.elect(5.5, "0000", OTHERS, { term: 2 }).replicate(5.6, "0000", OTHERS, { term: 2, value: "new" });
@@ -104,7 +104,7 @@ test("a leader that was elected again has inherited the put that it took before"
   assert.deepEqual(kindsOf(diagnosisOf(run, WRONG)), ["unacknowledged-put?"]);
 });
 
-test("answers to heartbeats don't confirm a put, but a message that the trace has cut may", () => {
+test("heartbeat replies don't count as confirming a put, but replies to truncated messages may", () => {
   const acknowledged = (bytes: number): readonly string[] => {
     const run = led();
     storedPut(run, 4, { value: "earlier" });
@@ -118,7 +118,7 @@ test("answers to heartbeats don't confirm a put, but a message that the trace ha
   assert.deepEqual([acknowledged(100), acknowledged(3000)], [["answer-before-commit"], []]);
 });
 
-test("a stale read between clients needs no violation in the trace; a concurrent read is not stale", () => {
+test("the diagnosis detects a stale read without a recorded violation, and accepts a concurrent read", () => {
   const read = (askedAt: "before" | "after"): readonly string[] => {
     const run = led();
     storedPut(run, 5, { value: "old" });
@@ -130,7 +130,7 @@ test("a stale read between clients needs no violation in the trace; a concurrent
   assert.deepEqual([read("after"), read("before")], [["wrong-store?"], []]);
 });
 
-test("a follower's stale get is its mistake, unless it asked the leader", () => {
+test("a follower's stale get is diagnosed as read-at-follower unless the follower contacted the leader", () => {
   const read = (asks: boolean): readonly string[] => {
     const run = led();
     storedPut(run, 4);
@@ -142,7 +142,7 @@ test("a follower's stale get is its mistake, unless it asked the leader", () => 
   assert.deepEqual([read(false), read(true)], [["read-at-follower"], ["unknown"]]);
 });
 
-test("two votes in a term are a mistake; two pre-votes are not", () => {
+test("two votes in a term are diagnosed as double-vote, but two pre-votes are not", () => {
   const twice = (type: string): readonly string[] => {
     const run = new Run();
     for (const [index, candidate] of ["0000", "0001"].entries()) {
@@ -159,7 +159,7 @@ test("two votes in a term are a mistake; two pre-votes are not", () => {
   assert.deepEqual([twice("Vote"), twice("PreVote")], [["double-vote"], []]);
 });
 
-test("voters whose answer has an unknown name and no boolean are not called candidates", () => {
+test("vote replies with an unknown type and no boolean field are not mistaken for vote requests", () => {
   const run = new Run();
   run.ask(0.5, "put", { to: "0000", value: "v" });
   for (let term = 1; term <= 10; term++) {
@@ -174,12 +174,12 @@ test("voters whose answer has an unknown name and no boolean are not called cand
   assert.deepEqual([roles("0000"), roles("0001")], [new Set(["follower", "candidate"]), new Set(["follower"])]);
 });
 
-test("every guess and every other possibility names the step that decides it", () => {
+test("the diagnosis names a course step that tests each suspected mistake", () => {
   const [cause] = diagnosisOf(missedByNewLeader({ heartbeats: 0 }), WRONG).causes;
   assert.deepEqual(cause?.text.match(/(?<=keelson course steps )[\w-]+/g), ["read-new-leader", "survive"]);
 });
 
-test("values that were never sent are not blamed on the followers, and encoded ones are not called missing", () => {
+test("unsent values are diagnosed as no-replication, but encoded values are not", () => {
   const missed = (command: JsonValue) => {
     const run = led();
     const answer = run.ask(5, "put", { to: "0000", value: "0123456789ABCDEF".repeat(2) });
@@ -195,7 +195,7 @@ test("values that were never sent are not blamed on the followers, and encoded o
   assert.deepEqual(kindsOf(missed("ASNFZ4mrze8BI0VniavN7w==")), ["unknown"]);
 });
 
-test("a leader that grants a vote and leads on is not quoted with a term that its appends lack", () => {
+test("the no-step-down diagnosis omits the term if the leader's AppendEntries requests have none", () => {
   for (const term of [null, 2]) {
     const run = led();
     run.peer(4, "0001", "0000", {
@@ -208,11 +208,11 @@ test("a leader that grants a vote and leads on is not quoted with a term that it
     for (const at of [5, 6]) for (const to of OTHERS) run.peer(at, "0000", to, { more: { term: null } });
     const diagnosis = diagnosisOf(run);
     assert.deepEqual(kindsOf(diagnosis), ["no-step-down"]);
-    assert.match(diagnosis.causes[0]?.proof ?? "", /granted its vote\. 0000 still sent appends at 6\.000 s\.$/);
+    assert.match(diagnosis.causes[0]?.proof ?? "", /granted its vote\. 0000 still sent AppendEntries at 6\.000 s\.$/);
   }
 });
 
-test("a crash is named with its exception and place; a message that is too long has a kind of its own", () => {
+test("the diagnosis reports a crash with its exception and location, and recognizes oversized datagrams", () => {
   const crash = (exception: string) => {
     const run = led();
     for (const text of ["Traceback (most recent call last):", '  File "/x/kv.py", line 93, in on_append', exception]) {
@@ -228,7 +228,7 @@ test("a crash is named with its exception and place; a message that is too long 
   assert.equal(crash("OSError: [Errno 90] Message too long")?.kind, "oversized-datagram");
 });
 
-test("lanes show a cut-off leader as a leader of its own term, whatever the runner believes", () => {
+test("the timeline shows a partitioned leader as the leader of its old term, despite the runner's state event", () => {
   const run = led().event({ type: "state", at: 4, replica: "0000", role: "follower" });
   run.elect(5, "0003", ["0002", "0004"], { term: 2 });
   const recording = recorded(

@@ -38,7 +38,7 @@ const MISTAKES = {
 /** The same replica without a mistake. */
 const SOUND = { isolated: raft("", ISOLATION), restarted: raft("", POWER_FAILURE) };
 
-describe("a replica in Python with a planted mistake", { skip: skipWithout("python3") }, () => {
+describe("diagnosis of a Python replica with injected bugs", { skip: skipWithout("python3") }, () => {
   const outcomes = new Map<string, CaseResult>();
 
   before(async () => {
@@ -53,7 +53,7 @@ describe("a replica in Python with a planted mistake", { skip: skipWithout("pyth
   });
 
   for (const [name, { named }] of Object.entries(MISTAKES)) {
-    test(`${name} is named`, () => {
+    test(`the diagnosis identifies the bug ${name}`, () => {
       const outcome = outcomes.get(name) ?? assert.fail(`${name} has not run`);
       assert.ok(
         isNamed(outcome, named),
@@ -63,7 +63,7 @@ describe("a replica in Python with a planted mistake", { skip: skipWithout("pyth
   }
 
   for (const name of Object.keys(SOUND)) {
-    test(`without one it is accused of nothing when ${name}`, () => {
+    test(`the diagnosis reports no bug in a correct replica that is ${name}`, () => {
       const { failed, result } = outcomes.get(name) ?? assert.fail(`${name} has not run`);
       assert.deepEqual(failed, []);
       for (const { kind = "", text } of result.causes ?? [])

@@ -11,7 +11,7 @@ import { harshWorld } from "../virtual/harsh-worlds.ts";
 
 const folder = fileURLToPath(new URL("../../../configs/", import.meta.url));
 
-test("the course's 17 configs: it is accused of nothing", () => {
+test("the diagnosis reports no violation by a correct replica in the course's 17 configs", () => {
   const files = readdirSync(folder).filter((file) =>
     /^(simple|unreliable|crash|partition|advanced)-\d\.json$/.test(file),
   );
@@ -24,7 +24,7 @@ test("the course's 17 configs: it is accused of nothing", () => {
 });
 
 for (const kills of ["nobody", "anybody"] as const) {
-  test(`30 worlds in which ${kills} is killed: no broken rule of Raft is named`, () => {
+  test(`the diagnosis reports no Raft violation in 30 random fault scenarios (kills: ${kills})`, () => {
     for (let seed = 1; seed <= 30; seed++) {
       assert.deepEqual(accusations(harshWorld(String(seed), { kills }), String(seed)), [], `seed ${seed}`);
     }

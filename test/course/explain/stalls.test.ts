@@ -6,7 +6,7 @@ import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, recorded, storedPut }
 
 const STALLED = "unanswered puts";
 
-test("the stall that cost more requests comes first, with the whole outage", () => {
+test("the diagnosis ranks stalls by unanswered requests, and reports the full outage", () => {
   const stall = (puts: { readonly leaderless: number; readonly uncommitted: number }) => {
     const run = led();
     storedPut(run, 4, { followers: OTHERS });
@@ -25,7 +25,7 @@ test("the stall that cost more requests comes first, with the whole outage", () 
   assert.deepEqual(kindsOf(stall({ leaderless: 9, uncommitted: 4 })), ["no-election?", "commit-stalled?"]);
 });
 
-test("a leader that goes back by one entry per heartbeat, or never, is sent to the steps that tell the two apart", () => {
+test("the diagnosis suggests catch-up and long-catch-up for slow or missing log backtracking", () => {
   const refuse = (step: number): string => {
     const run = led();
     run.ask(5, "put", { to: "0000", value: "v" });
@@ -38,7 +38,7 @@ test("a leader that goes back by one entry per heartbeat, or never, is sent to t
   for (const step of [1, 0]) assert.match(refuse(step), /steps catch-up long-catch-up/);
 });
 
-test("a storm of votes gets no advice about heartbeats", () => {
+test("the diagnosis of a RequestVote storm gives advice on elections, not heartbeats", () => {
   const run = led();
   for (let term = 2; term < 6; term++) run.elect(2 + term, "0001", [], { term });
   const { causes } = diagnosisOf(
@@ -48,14 +48,14 @@ test("a storm of votes gets no advice about heartbeats", () => {
   assert.match(causes.find(({ kind }) => kind === "too-many-messages")?.advice?.text ?? "", /^Hold fewer elections/);
 });
 
-test("a storm of appends points to the steps that repair a log", () => {
+test("the diagnosis of an AppendEntries storm suggests the log repair steps", () => {
   const run = led()
     .replicate(4, "0000", OTHERS)
     .event({ type: "annotation", at: 4, topic: "packet-storm", text: "storm" });
   assert.match(diagnosisOf(run, STALLED).causes[0]?.text ?? "", /steps catch-up.*steps conflict/s);
 });
 
-test("two candidates that ask together split the vote, in spite of short delays of the runner", () => {
+test("repeated split votes are diagnosed as fixed-timeout despite short runner delays", () => {
   const run = new Run();
   run.ask(0.5, "put", { to: "0000", value: "v" });
   for (let term = 1; term <= 6; term++) {
@@ -69,7 +69,7 @@ test("two candidates that ask together split the vote, in spite of short delays 
   assert.match(diagnosis.causes[0]?.guess?.check ?? "", /steps elect/);
 });
 
-test("a cut-off leader may hold a request until the cluster serves again, and after that even a passed run gets advice", () => {
+test("a request at a partitioned leader counts as dropped only after recovery, even in a passed run", () => {
   const run = led().event({ type: "partition", at: 4, groups: [["0000"], OTHERS] });
   run.ask(5, "put", { to: "0000", value: "v" });
   run.event({ type: "heal", at: 7 });
@@ -82,7 +82,7 @@ test("a cut-off leader may hold a request until the cluster serves again, and af
   assert.match(diagnosis.causes[0]?.advice?.text ?? "", /^Step down/);
 });
 
-test('answers of "fail" are named if they cost the tier for failures', () => {
+test('the diagnosis reports "fail" responses only if they lower the score', () => {
   const run = new Run();
   run.ask(1, "put", { to: "0001", value: "v" });
   const body = { src: "0001", dst: "0015", leader: "FFFF", type: "fail", MID: "M001" };
@@ -93,7 +93,7 @@ test('answers of "fail" are named if they cost the tier for failures', () => {
   assert.deepEqual(causesAt("full"), []);
 });
 
-test("a winner that redirects to itself is named, whether or not it sends appends", () => {
+test("the diagnosis reports a leader that redirects to itself, whether or not it sends AppendEntries", () => {
   for (const leads of [true, false]) {
     const run = new Run().elect(3, "0000", OTHERS, { term: 1, leads });
     run.ask(5, "put", { to: "0000", value: "v" });
@@ -115,7 +115,7 @@ test("a winner that redirects to itself is named, whether or not it sends append
   }
 });
 
-test("replicas that only a datagram wakes are suspected of waiting without a timeout", () => {
+test("replicas that send only after receiving a datagram are diagnosed as blocking-receive", () => {
   const isSuspected = (electionAt: number): boolean => {
     const run = new Run();
     run.ask(5, "put", { to: "0000", value: "v" });
@@ -151,14 +151,14 @@ function churning(
   return run;
 }
 
-test("a single short stall does not make the machine busy", () => {
+test("a single short stall is not reported as a busy machine", () => {
   const { busyMachine, causes } = diagnosisOf(churning({ seconds: 1, totalMs: 400, longestMs: 150 }), STALLED);
   assert.equal(busyMachine, undefined);
   assert.match(causes[0]?.text ?? "", /^Followers started 19 elections.*steps stable-leader/s);
   assert.match(causes[1]?.advice?.text ?? "", /send nothing else for 2 s/);
 });
 
-test("a busy machine does not excuse what its delays are too short or too few for", () => {
+test("the diagnosis keeps its advice if the runner's delays are too short or too rare to explain the problem", () => {
   for (const lateness of [
     { seconds: 20, totalMs: 100, longestMs: 50 },
     { seconds: 2, totalMs: 600, longestMs: 600 },
@@ -174,7 +174,7 @@ for (const [load, lateness] of Object.entries({
   "long stalls": { seconds: 12, totalMs: 600, longestMs: 600 },
   "steady load": { seconds: 20, totalMs: 400, longestMs: 30 },
 })) {
-  test(`under ${load} the facts stay, without advice about timing`, () => {
+  test(`under ${load}, the diagnosis reports the facts but omits timing advice`, () => {
     const { busyMachine, causes } = diagnosisOf(churning(lateness), STALLED);
     assert.equal(busyMachine?.totalMs, lateness.seconds * lateness.totalMs);
     assert.equal(causes.length, 2);

@@ -13,7 +13,7 @@ for (const [first, second, isCertain] of [
   [{ success: true, votedFor: "0000" }, { success: true, votedFor: "0000" }, false],
   [{ status: "ok", granted: 1 }, { status: "ok", granted: 0 }, false],
 ] as const) {
-  test(`the replies ${JSON.stringify([first, second])} ${isCertain ? "are" : "may not be"} two votes`, () => {
+  test(`the replies ${JSON.stringify([first, second])} ${isCertain ? "prove" : "do not prove"} a double vote`, () => {
     const run = new Run();
     const answers = { "0000": first, "0001": second };
     for (const [candidate, more] of Object.entries(answers)) {
@@ -29,7 +29,7 @@ for (const [value, isEarly] of [
   ["NzAwMDAx", false],
   ["12:30:05.700001", false],
 ] as const) {
-  test(`a forwarded put that is appended as ${value} on two of five ${isEarly ? "is" : "may not be"} early`, () => {
+  test(`a forwarded put sent to a minority as ${value} ${isEarly ? "proves" : "does not prove"} a premature ok`, () => {
     const run = led();
     const answer = run.ask(4, "put", { to: "0001", value: "700001" });
     run.peer(4, "0001", "0000", { type: "forward", leader: "0000", more: { value: "700001" } });

@@ -29,7 +29,7 @@ function poll(run: Run, at: number, candidate: string, voters: readonly string[]
   for (const from of voters) run.peer(at, from, candidate, { ...envelope, type: "VoteReply", more: answer });
 }
 
-test("a put may travel in chunks, as bytes, or in a snapshot that has overwritten it", () => {
+test("the diagnosis accepts a put that is replicated in chunks, as bytes, or through a later snapshot", () => {
   const sent = (type: string, ...parts: Fields[]) =>
     afterReplicating((run, to) => {
       for (const more of parts) run.peer(5, "0000", to, { type, more });
@@ -41,7 +41,7 @@ test("a put may travel in chunks, as bytes, or in a snapshot that has overwritte
   assert.deepEqual(sent("snapshot", { store: { K: "other" } }), []);
 });
 
-test("a shortened message may have carried a put, even if most of it is left", () => {
+test("the diagnosis assumes that even a slightly truncated message may contain a put", () => {
   const kinds = afterReplicating((run, to) => {
     const store = Object.fromEntries(Array.from({ length: 100 }, (_, key) => [`key${key}`, "earlier"]));
     run.peer(5, "0000", to, { more: { store } });
@@ -50,7 +50,7 @@ test("a shortened message may have carried a put, even if most of it is left", (
   assert.deepEqual(kinds, []);
 });
 
-test("a duplicated message has arrived if any copy has", () => {
+test("the diagnosis treats a duplicated message as delivered if any copy arrives", () => {
   const kinds = afterReplicating((run, to) => {
     run.peer(5, "0000", to, { lost: true, more: { entries: [{ value: "latest" }] } });
     const drop = run.events.at(-1);
@@ -60,13 +60,13 @@ test("a duplicated message has arrived if any copy has", () => {
   assert.deepEqual(kinds, []);
 });
 
-test("a vote is no refusal because of an unused field of its record", () => {
+test("a granted vote with an unused success: false field is not treated as a rejection", () => {
   const run = new Run();
   poll(run, 3, "0000", OTHERS, { answer: { success: false, voteGranted: true } });
   assert.deepEqual(kindsOf(diagnosisOf(run.replicate(3.1, "0000", OTHERS))), []);
 });
 
-test("votes that look like their requests still elect a leader", () => {
+test("the diagnosis accepts an election whose vote replies look like vote requests", () => {
   const run = new Run();
   const vote = { type: "vote", leader: "FFFF", more: { candidate: "0000" } };
   for (const voter of OTHERS) run.peer(3, "0000", voter, vote);
@@ -74,7 +74,7 @@ test("votes that look like their requests still elect a leader", () => {
   assert.deepEqual(kindsOf(diagnosisOf(run.replicate(3.1, "0000", OTHERS))), []);
 });
 
-test("a vote that is broadcast goes to one candidate only", () => {
+test("a broadcast vote is not diagnosed as a double vote", () => {
   const run = new Run();
   const more = { dst: "FFFF", candidate: "0000", granted: true };
   for (const from of ["0000", "0001"]) run.peer(3, from, "0002", { type: "RequestVote", leader: "FFFF" });
@@ -82,7 +82,7 @@ test("a vote that is broadcast goes to one candidate only", () => {
   assert.deepEqual(kindsOf(diagnosisOf(run)), []);
 });
 
-test("pre-votes that only a flag marks are not votes, whatever its name", () => {
+test("pre-votes marked only by a boolean field are not counted as votes, regardless of the field name", () => {
   for (const flag of [(is: boolean) => ({ trial: is }), (is: boolean) => ({ args: { preVote: is } })]) {
     const run = new Run();
     const round = (isTrial: boolean) => ({ ask: flag(isTrial), answer: { ...flag(isTrial), granted: true } });
@@ -92,7 +92,7 @@ test("pre-votes that only a flag marks are not votes, whatever its name", () => 
   }
 });
 
-test("a candidate that names itself the leader and omits empty fields is not leading", () => {
+test("a candidate that names itself as the leader and omits empty fields is not classified as a leader", () => {
   const run = new Run();
   for (const [place, more] of [{}, { lastIndex: 7 }].entries()) {
     const [at, term] = [3 + place, 1 + place];
@@ -104,14 +104,14 @@ test("a candidate that names itself the leader and omits empty fields is not lea
   assert.deepEqual(kindsOf(diagnosisOf(run)), []);
 });
 
-test("a former leader that forwards a put is not leading", () => {
+test("a former leader that forwards a put is not classified as a leader", () => {
   const run = led().elect(4, "0001", ["0000", "0002"], { term: 2 });
   run.ask(5, "put", { to: "0000", value: "v" });
   run.peer(5, "0000", "0001", { type: "please_append", leader: "0001", term: 2, more: { value: "v" } });
   assert.deepEqual(kindsOf(diagnosisOf(run)), []);
 });
 
-test("a former leader that still relays an answer is not leading, even if it names itself as a candidate", () => {
+test("a former leader that relays a response while it is a candidate is not classified as a leader", () => {
   for (const request of [{ MID: "M001", value: "v" }, { value: "v" }]) {
     const run = led();
     run.ask(4, "put", { to: "0003", value: "v" });
@@ -122,7 +122,7 @@ test("a former leader that still relays an answer is not leading, even if it nam
   }
 });
 
-test("an append of an older term may be confirmed late, but not accepted late", () => {
+test("stale-term-accepted is diagnosed only if the AppendEntries request arrived after the term increased", () => {
   const confirm = (arrives: "before" | "after"): readonly string[] => {
     const run = led();
     storedPut(run, 3.5);
@@ -136,7 +136,7 @@ test("an append of an older term may be confirmed late, but not accepted late", 
   assert.deepEqual([confirm("before"), confirm("after")], [["unknown"], ["stale-term-accepted?"]]);
 });
 
-test("a follower that forwards a get does not answer from its own store", () => {
+test("a follower that forwards a get is not diagnosed as read-at-follower", () => {
   const run = led();
   storedPut(run, 4, { followers: OTHERS });
   const answer = run.ask(5, "get", { to: "0003" });
@@ -145,7 +145,7 @@ test("a follower that forwards a get does not answer from its own store", () => 
   assert.deepEqual(kindsOf(diagnosisOf(run, WRONG)), ["unknown"]);
 });
 
-test("a new leader with a stale leader field is no follower before its first append", () => {
+test("a new leader with a stale leader field is not classified as a follower before its first AppendEntries", () => {
   const run = led();
   storedPut(run, 4);
   run.elect(5, "0001", ["0002", "0003"], { term: 2, leads: false });
@@ -153,7 +153,7 @@ test("a new leader with a stale leader field is no follower before its first app
   assert.deepEqual(kindsOf(diagnosisOf(run.replicate(5.1, "0001", OTHERS, { term: 2 }), WRONG)), ["unknown"]);
 });
 
-test("a follower that got a later value of the key may have got it in a snapshot", () => {
+test("the diagnosis reports no log gap for a follower that may have received a snapshot", () => {
   const run = led();
   run.ask(5, "put", { to: "0000", value: "first" });
   run.peer(5.001, "0000", "0001", { lost: true, more: { entries: [{ value: "first" }] } });
@@ -163,7 +163,7 @@ test("a follower that got a later value of the key may have got it in a snapshot
   assert.doesNotMatch(diagnosisOf(run, STALLED).causes[0]?.title ?? "", /gap/);
 });
 
-test("an election is not needless after a lost append has unseated the leader", () => {
+test("an election caused by a lost AppendEntries request is not reported as unnecessary", () => {
   const run = new Run();
   for (let term = 1; term <= 40; term += 2) {
     const [leader = "", unlucky = "", next = ""] = [0, 2, 1].map((step) => REPLICAS[((term >> 1) + step) % 5]);
@@ -187,7 +187,7 @@ test("the election timer is not blamed while pre-votes or vote requests without 
   assert.equal(stall("RequestVote", String), "votes-withheld?");
 });
 
-test("voters are not blamed for refusing candidates that lack an acknowledged put", () => {
+test("voters are not blamed for rejecting candidates that lack an acknowledged put", () => {
   const stall = (candidate: string): string | undefined => {
     const run = led();
     storedPut(run, 4);
@@ -200,13 +200,13 @@ test("voters are not blamed for refusing candidates that lack an acknowledged pu
   assert.deepEqual([stall("0004"), stall("0001")], ["no-election?", "votes-withheld?"]);
 });
 
-test("a line about a message that is too large does not prove that one was lost", () => {
+test("a \"message too large\" log line makes oversized-datagram only a guess", () => {
   const text = "message too large, sending it in 3 chunks";
   const run = led().event({ type: "replica-output", at: 4, replica: "0000", stream: "stdout", text });
   assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["oversized-datagram?"]);
 });
 
-test("a replica that was paused did not fall silent", () => {
+test("a paused replica is not diagnosed as silent-replica", () => {
   const run = led().event({ type: "pause", at: 4, replica: "0003" });
   run.ask(5, "get", { to: "0003" });
   for (let beat = 1; beat <= 30; beat++) run.peer(5 + beat / 10, "0000", "0003");
@@ -214,7 +214,7 @@ test("a replica that was paused did not fall silent", () => {
   assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["unknown"]);
 });
 
-test("a request in the last second of a trace is not said to have met a stopped replica", () => {
+test("an unanswered request in the last second of a trace is not attributed to a stopped replica", () => {
   const run = led();
   run.ask(5, "put", { to: "0000", value: "v" });
   assert.match(diagnosisOf(run, STALLED).causes[0]?.title ?? "", /last sent in the run's last second$/);

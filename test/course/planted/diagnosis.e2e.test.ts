@@ -26,7 +26,7 @@ for (const mistake of Object.keys(MISTAKES) as Mistake[]) {
     for (const dialect of DIALECT_NAMES) {
       // Unreadable messages often leave too little evidence.
       const isNamed = dialect !== "opaque";
-      test(`${dialect}: ${isNamed ? `the first cause is ${kind}` : "no statement is false"}`, () => {
+      test(`${dialect}: ${isNamed ? `the first diagnosed cause is ${kind}` : "the diagnosis makes no false claim"}`, () => {
         let failed = 0;
         for (const seed of SEEDS) {
           const { verdict, causes, report } = checkedDiagnosis({ dialect, mistake, config: configOf(world), seed });
@@ -43,20 +43,20 @@ for (const mistake of Object.keys(MISTAKES) as Mistake[]) {
 describe("without a mistake", () => {
   for (const [place, dialect] of DIALECT_NAMES.entries()) {
     const seed = String(place + 1);
-    test(`${dialect}: every run passes, and no rule is called broken`, () => {
+    test(`${dialect}: every run passes, and the diagnosis reports no violation`, () => {
       for (const world of Object.keys(WORLDS) as WorldName[]) {
         const { verdict, report } = checkedDiagnosis({ dialect, mistake: undefined, config: configOf(world), seed });
         assert.equal(verdict, "passed", report);
       }
     });
 
-    test(`${dialect}: no rule is called broken under loss, delay, pauses and restarts`, () => {
+    test(`${dialect}: the diagnosis reports no violation under loss, delay, pauses and restarts`, () => {
       checkedDiagnosis({ dialect, mistake: undefined, config: harshWorld(seed, { kills: "anybody" }), seed });
     });
   }
 });
 
-test("each form of claim was checked, so the patterns still match the diagnosis's wording", () => {
+test("every claim pattern matched at least one diagnosis", () => {
   assert.deepEqual([...checkedClaims].sort(), Object.keys(CLAIMS).sort());
 });
 
@@ -75,7 +75,7 @@ function checkedDiagnosis(plant: Plant): Diagnosis & { readonly report: string }
   for (const { kind, certainty, title, proof, steps } of diagnosis.causes) {
     const isFair =
       NO_ACCUSATION.includes(kind) || (mistake && (certainty === "guess" || kind === MISTAKES[mistake].kind));
-    assert.ok(isFair, `the replica is accused of ${kind}\n${report}`);
+    assert.ok(isFair, `the diagnosis wrongly reports ${kind}\n${report}`);
     const claims = [title, proof, ...steps.map(({ text }) => plainText(text))].flatMap((text) => claimsIn(text, truth));
     for (const { name, quote, isTrue } of claims) {
       assert.ok(isTrue, `false: ${quote}\n${report}`);

@@ -32,12 +32,12 @@ export const CLAIMS: Readonly<Record<string, Claim>> = {
     holds: (truth, voter, candidate, term) => votersOf(truth, candidate, term).some((each) => each === voter),
   },
   "too few votes": {
-    pattern: /(\d{4}) began to lead(?: in term (\d+))? at [\d.]+ s, when only ([^.]*) can have voted/g,
+    pattern: /(\d{4}) began to lead(?: in term (\d+))? at [\d.]+ s, when only ([^.]*) could have voted/g,
     holds: (truth, leader, term, named = "") =>
       electionsOf(truth, leader, term).some(({ voters }) => voters.every((voter) => named.includes(voter))),
   },
   "missing entry": {
-    pattern: /the put #(\w+) at [\d.]+ s\. (\d{4}) began to lead(?: in term (\d+))? at [\d.]+ s\. No append/g,
+    pattern: /the put #(\w+) at [\d.]+ s\. (\d{4}) began to lead(?: in term (\d+))? at [\d.]+ s\. It had not received/g,
     holds: (truth, mark = "", leader, term) =>
       electionsOf(truth, leader, term).some(({ log }) => !log.some(({ request }) => request?.MID.startsWith(mark))),
   },
@@ -46,7 +46,7 @@ export const CLAIMS: Readonly<Record<string, Claim>> = {
     holds: (truth, replica, type, mark) => answerOf(truth, replica, mark)?.request.type === type,
   },
   "too few confirmations": {
-    pattern: /(\d{4}) acknowledged the put #(\w+) at [\d.]+ s, when ([^.]*) can have confirmed it/g,
+    pattern: /(\d{4}) acknowledged the put #(\w+) at [\d.]+ s, when ([^.]*) could have confirmed it/g,
     holds: (truth, replica, mark, named = "") =>
       answerOf(truth, replica, mark)?.confirmers.every((follower) => named.includes(follower)) ?? false,
   },

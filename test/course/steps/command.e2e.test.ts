@@ -39,14 +39,14 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
     });
   }
 
-  test("an empty file fails the first step, and no other leaves files", async () => {
+  test("an empty program fails the first step, and the skipped steps leave no files", async () => {
     const { status, stdout, cwd } = await steps([], projectWith(""));
     assert.match(stdout, /^FAILED +hello .*exit status 0.*Open a UDP socket.*1 failed, 27 not run/ms);
     assert.deepEqual(readdirSync(path.join(cwd, "runs/steps-1")), ["hello"]);
     assert.equal(status, 1);
   });
 
-  test("the copy of a project omits the directory of all runs", async () => {
+  test("the replica's working copy of the project excludes the output directory", async () => {
     const project = temporaryDirectory();
     writeFileSync(
       path.join(project, "4730kvstore"),
@@ -82,13 +82,13 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
     assert.match(why.stdout, /The step minority-waits failed.*could reach only/s);
   });
 
-  test("a crash is reported with its line", async () => {
+  test("a replica crash is reported with its source line", async () => {
     const { status, stdout, results } = await steps(["conflict", "--replica", python("raft.py", "rare-exception")]);
     assert.match(results[0]?.attempt.exception ?? stdout, /KeyError.*raft\.py, line \d+, in on_append/);
     assert.equal(status, 1);
   });
 
-  test("an unknown step is one line with a suggestion, and exit status 2", async () => {
+  test("an unknown step name prints a one-line suggestion and exits with status 2", async () => {
     const { status, stderr } = await runKeelson(["course", "steps", "reelect"], { cwd: temporaryDirectory() });
     assert.deepEqual([status, stderr], [2, 'keelson: there is no step "reelect"; did you mean re-elect?\n']);
   });

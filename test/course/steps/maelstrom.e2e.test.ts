@@ -41,7 +41,7 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
     assert.ok(judged.filter(({ verdict }) => verdict === "passed").length > judged.length / 2, stdout);
   });
 
-  test("a step that is not applicable counts neither way, in any report", async () => {
+  test("an inapplicable step counts as neither passed nor failed in every report format", async () => {
     const { status, text, report, read } = await steps(["init", "held-requests"]);
     assert.match(
       text,
@@ -58,7 +58,7 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
     assert.deepEqual([status, report.passed], [1, false]);
   });
 
-  test("a log on stdout fails the first step", async () => {
+  test("a node that logs to stdout fails the init step", async () => {
     const { status, text } = await steps(["init"], "logs-to-stdout");
     assert.match(
       text,
@@ -89,7 +89,7 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
     });
   }
 
-  test("a node's command is required", async () => {
+  test("--protocol maelstrom requires a node command", async () => {
     const { status, stderr } = await runKeelson(["course", "steps", "--protocol=maelstrom"], {
       cwd: temporaryDirectory(),
     });

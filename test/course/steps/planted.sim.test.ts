@@ -28,7 +28,7 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
   const step = stepNamed(STEP_OF[mistake]);
   describe(mistake, () => {
     for (const dialect of DIALECT_NAMES) {
-      test(`${dialect}: fails ${step.name}, in its situation`, () => {
+      test(`${dialect}: the buggy replica completes the setup of the step ${step.name}, and then fails it`, () => {
         for (const seed of SEEDS) {
           const { verdict, shown, report } = runStep(step, planted(dialect, mistake), { seed });
           assert.equal(verdict, "failed", report);
@@ -41,7 +41,7 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
 
     if (mistake === SHOWN_EARLIER) return;
     const dialect = HIDDEN_IN[mistake] ?? DIALECT_NAMES[place % DIALECT_NAMES.length] ?? "paper";
-    test(`${dialect}: passes every earlier step`, () => {
+    test(`${dialect}: the buggy replica passes every earlier step`, () => {
       for (const earlier of STEPS.slice(0, STEPS.indexOf(step))) {
         const { verdict, shown, report } = runStep(earlier, planted(dialect, mistake), { seed: SEEDS[0] ?? 1 });
         if (SHOWN_BY_TRACE.includes(mistake) && "proof" in shown) continue;
@@ -73,16 +73,16 @@ function notesOf(name: string, replicas: Replicas): string {
 }
 
 for (const dialect of DIALECT_NAMES) {
-  test(`${dialect}: no-leader notes answers of "fail", and only those`, () => {
+  test(`${dialect}: the no-leader step adds a note only if replicas respond with "fail"`, () => {
     assert.match(notesOf("no-leader", planted(dialect, "fails-without-leader")), /got "fail".*cost points/);
     assert.equal(notesOf("no-leader", planted(dialect)), "");
   });
 
-  test(`${dialect}: survive passes followers that apply nothing until they lead`, () => {
+  test(`${dialect}: the survive step accepts replicas that apply entries only as the leader`, () => {
     assert.equal(notesOf("survive", planted(dialect, "applies-only-as-leader")), "");
   });
 
-  test(`${dialect}: figure-8 doesn't doubt a rule that it has tested`, () => {
+  test(`${dialect}: the figure-8 step does not report the commit rule as untested if batches are limited`, () => {
     assert.doesNotMatch(notesOf("figure-8", planted(dialect)), /untested/);
   });
 }

@@ -58,26 +58,26 @@ for (const isStaged of [true, false]) {
   });
 }
 
-test("in a dialect whose names leave the meaning open, two votes are a note", () => {
+test("a double vote in an ambiguous message format produces a note instead of a failure", () => {
   const { verdict, shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
   assert.equal(verdict, "passed");
   assert.match(shown.notes.join(), /voted twice.*That is a guess/);
 });
 
-test("a refusal that happens to be the last answer before a victory isn't learned as a vote", () => {
+test("a rejection that arrives just before a candidate wins is not classified as a granted vote", () => {
   for (let seed = 10; seed < 20; seed++) {
     const { shown, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
     assert.deepEqual(shown.notes, [], report);
   }
 });
 
-test("a leader without a majority is named first, and the advice on logs is withheld", () => {
+test("a step reports a leader without a majority first, and omits its advice on log comparison", () => {
   const { text } = failure(stepNamed("older-log"), planted("paper", "leads-with-minority"));
-  assert.match(text, /^trace: \w+ led without the votes of a majority\..* next: Lead only with granted votes/);
+  assert.match(text, /^trace: \w+ led without the votes of a majority\..* next: Become the leader only after/);
   assert.doesNotMatch(text, /compare the terms/);
 });
 
-test("a breach that doesn't explain the step's own failure leaves the step's advice in place", () => {
+test("a step keeps its advice if a proven violation does not explain its failure", () => {
   function* run(cluster: Cluster) {
     yield* splitVote(true).run(cluster);
     stuck("Nothing caught up.");
@@ -91,12 +91,12 @@ test("a breach that doesn't explain the step's own failure leaves the step's adv
   }
 });
 
-test("a breach of the step's own rule keeps the step's advice", () => {
+test("a step keeps its advice if the trace proves a violation of its own rule", () => {
   const { text } = failure(stepNamed("one-vote"), planted("paper", "votes-twice"));
   assert.match(text, /^trace: \w+ voted twice.* rule: .* next: Remember your vote/);
 });
 
-test("an answer without replication fails only the steps after store", () => {
+test("acknowledging an unreplicated put fails only the steps after store", () => {
   function* run(cluster: Cluster) {
     yield* startElected(cluster);
     cluster.beginTest();
@@ -110,22 +110,22 @@ test("an answer without replication fails only the steps after store", () => {
   assert.equal(story(recording)?.steps[0]?.name, "Too early");
 });
 
-test("a follower that refused an append and then confirmed the put isn't told to refuse appends", () => {
+test("catch-up omits its advice if the trace shows that the follower's log was repaired", () => {
   const { text } = failure(stepNamed("catch-up"), planted("paper", "only-leader-applies"));
   assert.match(
     text,
-    /^trace: .*had refused an append at .*, and then confirmed.* saw: .*don't apply committed entries/,
+    /^trace: .*had rejected an AppendEntries request at .*, and then confirmed.* saw: .*don't apply committed entries/,
   );
-  assert.doesNotMatch(text, /rule: |After a refusal/);
+  assert.doesNotMatch(text, /rule: |After a rejection/);
 });
 
-test("a cluster that elects no leader gets no advice on its log", () => {
+test("survive omits its log replication advice if no leader is elected", () => {
   const { text } = failure(stepNamed("survive"), planted("paper", "never-suspects-leader"));
-  assert.match(text, /^trace: .*no lasting leader.* Possible: the election timer does not fire/);
+  assert.match(text, /^trace: .*no stable leader.* Possible: the election timer does not fire/);
   assert.doesNotMatch(text, /rule: /);
 });
 
-test("the story of late-append shows the lost put and the repeated append", () => {
+test("the explanation of a late-append failure shows the lost put and the duplicate AppendEntries", () => {
   const { recording } = failure(stepNamed("late-append"), planted("paper", "cuts-at-every-append"));
   const steps = story(recording)?.steps ?? [];
   assert.deepEqual(

@@ -25,7 +25,7 @@ function attemptWithStalls(replicas: Replicas, { stallMs, periodMs }: { stallMs:
   return world.attempt();
 }
 
-test("stalls far below the election timeout don't excuse needless elections", () => {
+test("stable-leader detects unnecessary elections despite runner stalls far below the election timeout", () => {
   const { outcome, observed } = attemptWithStalls(planted("paper", "never-resets-timer"), {
     stallMs: 60,
     periodMs: 100,
@@ -33,11 +33,11 @@ test("stalls far below the election timeout don't excuse needless elections", ()
   assert.equal(outcome, "stuck", observed);
 });
 
-test("a correct replica passes in spite of short stalls", () => {
+test("a correct replica passes stable-leader despite short runner stalls", () => {
   assert.equal(attemptWithStalls(planted("paper"), { stallMs: 70, periodMs: 500 }).outcome, "passed");
 });
 
-test("a correct replica is not blamed for stalls as long as its election timeout", () => {
+test("stable-leader does not fail a correct replica if the runner stalls for an election timeout", () => {
   for (const periodMs of [1000, 2000, 2400, 2800]) {
     const { outcome, observed } = attemptWithStalls(planted("paper"), { stallMs: 500, periodMs });
     assert.notEqual(outcome, "stuck", observed);

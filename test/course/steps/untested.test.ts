@@ -16,19 +16,19 @@ function resultsOf(verdicts: Record<string, JudgedStep["verdict"]> = {}, options
 
 const textOf = (results: readonly JudgedStep[]) => untestedLines(results).join(" ").replace(/\s+/g, " ");
 
-test("a full pass ends with what no step stages, and with the mistakes that pass", () => {
+test("after all steps pass, the report lists untested scenarios and undetected bugs", () => {
   assert.match(textOf(resultsOf()), /Still untested: - No step restarts.* configs .*known to pass: - Followers/);
   assert.match(textOf(resultsOf({ "one-vote": "not-staged" })), /were not staged: one-vote\./);
   assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /restarts a node, [^.]*\. These mistakes/);
   assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /No step sends a `cas` request/);
 });
 
-test("a run with a failure, or of only some steps, has no such ending", () => {
+test("the report omits the untested list after a failure or a partial run", () => {
   assert.deepEqual(untestedLines(resultsOf({ "held-requests": "failed" })), []);
   assert.deepEqual(untestedLines(resultsOf().slice(1)), []);
 });
 
-test("the manual lists the same mistakes", () => {
+test("the manual lists the same undetected bugs as the step report", () => {
   const manual = readFileSync(new URL("../../../docs/course/course-steps.md", import.meta.url), "utf8");
   const items = manual.split("known to pass:\n\n")[1]?.split("\n\n")[0]?.split("\n") ?? [];
   assert.deepEqual(

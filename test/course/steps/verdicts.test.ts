@@ -41,7 +41,7 @@ for (const [outcomes, verdict] of [
   ["not-staged not-staged not-staged not-staged", undefined],
   ["not-staged not-staged not-staged not-staged stuck", "not-staged"],
 ] as const) {
-  test(`attempts that end as ${outcomes}: ${verdict ?? "one more is needed"}`, () => {
+  test(`the step verdict after the outcomes "${outcomes}" is ${verdict ?? "undecided"}`, () => {
     const record = { reachedTest: true, staged: [], notes: [] };
     const attempts = outcomes.split(" ").map((outcome) => ({ ...record, outcome: outcome as Outcome }));
     assert.equal(judgeAttempts(attempts)?.verdict, verdict);
@@ -52,7 +52,7 @@ for (const [gapMs, outcome, endsAfterMs] of [
   [10, "stuck", 1000],
   [500, "not-staged", 10_000],
 ] as const) {
-  test(`a timeout of 1 s, with the runner awake every ${gapMs} ms, ends as ${outcome}`, () => {
+  test(`a step timeout of 1 s with a runner tick every ${gapMs} ms has the outcome ${outcome}`, () => {
     const step = scripted(function* (cluster) {
       yield* cluster.sleep(1000);
       stuck("No progress.");
@@ -65,7 +65,7 @@ for (const [gapMs, outcome, endsAfterMs] of [
   });
 }
 
-test("a lack of progress is not staged if the runner could not send a message", () => {
+test("a stuck attempt counts as not staged if the runner failed to send a message", () => {
   const step = scripted(function* (cluster) {
     yield* cluster.sleep(0);
     stuck("No progress.");
@@ -77,7 +77,7 @@ test("a lack of progress is not staged if the runner could not send a message", 
   assert.deepEqual([outcome, observed], ["not-staged", "The runner itself failed to send a message. No progress."]);
 });
 
-test("a lack of progress is not staged if the leader may have gone unnoticed", () => {
+test("a stuck attempt counts as not staged if a leader may have gone undetected", () => {
   const step = scripted(function* (cluster) {
     yield* cluster.sleep(0);
     stuck("No leader.");
@@ -98,7 +98,7 @@ for (const [history, verdict] of [
   ["redirect ok 0", "passed"],
   ["ok redirect 1 0", "failed"],
 ] as const) {
-  test(`the answers ${history}: ${verdict}`, () => {
+  test(`the step client's verdict on the response history "${history}" is ${verdict}`, () => {
     const words = history.split(" ");
     const step = scripted(function* (cluster) {
       yield* awaitHellos(cluster);
@@ -113,23 +113,23 @@ for (const [history, verdict] of [
   });
 }
 
-test("a failure says what was staged, what a client saw, the rule, what to write, and that the grader is laxer", () => {
+test("a failed step reports the scenario, the observation, the rule, advice, and how the grader differs", () => {
   const text = explained(resultOf(stepNamed("older-log"), planted("paper", "compares-lengths")));
   assert.match(
     text,
-    /staged: .*campaigned, and won.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/,
+    /staged: .*started an election, and won.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/,
   );
   assert.match(text, /grader: This step is stricter/);
   assert.doesNotMatch(text, /caution:/);
 });
 
-test("a failure before the situation gets no advice on the step's rule", () => {
+test("a failure during a step's setup omits the step's rule and advice", () => {
   const text = explained(resultOf(stepNamed("older-log"), planted("paper", "ignores-votes")));
   assert.match(text, /did not agree on a leader.*The situation was not staged.* caution: .*earlier step/);
   assert.doesNotMatch(text, /rule:|next:/);
 });
 
-test("no report counts a step as passed that was not staged, or not run", () => {
+test("no report format counts a step as passed if it was not staged or not run", () => {
   const steps: StepResult[] = [
     resultOf(stepNamed("hello"), planted("paper")),
     resultOf(unconfirmed, planted("paper")),
@@ -148,7 +148,7 @@ test("no report counts a step as passed that was not staged, or not run", () => 
   assert.deepEqual(points, ["1/1 passed", "0/0 undefined", "0/1 failed", "0/1 failed"]);
 });
 
-test("the trace of a failed step tells the step's own story", () => {
+test("the explanation of a failed step's trace contains the step's actions, observation and advice", () => {
   const step = stepNamed("read-old-leader");
   const recording = new Recording();
   const config = { name: step.name, step: step.name, replicas: 5 };
@@ -164,7 +164,7 @@ test("the trace of a failed step tells the step's own story", () => {
   assert.equal(plainText(told.toChange.text), `${step.rule} ${step.advice}`);
 });
 
-test("every step but the first has a planted mistake, and the diagnosis names only steps that exist", () => {
+test("every step but the first has an injected bug, and the diagnosis names only steps that exist", () => {
   assert.deepEqual(new Set(Object.values(STEP_OF)), new Set(STEPS.slice(1).map(({ name }) => name)));
   for (const kind of Object.keys(MISTAKES))
     mistakeOf(kind as MistakeKind)

@@ -18,8 +18,8 @@ const ANSWER_MS = 500;
 const REPLACEMENTS = 3;
 
 const HOLD =
-  "The protocol allows that, but the client retries at once. Keep a request until you know a leader. Then serve or " +
-  "redirect it.";
+  "The protocol allows this, but the client retries immediately. Queue each request until a leader is known, and " +
+  "then serve or redirect it.";
 
 export const noLeader: Step = {
   name: "no-leader",
@@ -29,9 +29,9 @@ export const noLeader: Step = {
     "retry an unanswered request, so it must not be dropped.",
   symptoms: ["stuck"],
   advice:
-    'Keep the requests that arrive while you know no leader, instead of the "fail" that `elect` advised. Serve them ' +
-    "when you win the election, and redirect them when you hear from another leader.",
-  stricter: "A few unanswered requests cost points in the configs, but don't fail a run.",
+    'Queue the requests that arrive while no leader is known, instead of responding with "fail" as in the step ' +
+    "`elect`. Serve them when you win the election, or redirect them when you hear from another leader.",
+  stricter: "A few unanswered requests cost points in the test configs, but don't fail a run.",
   *run(cluster) {
     const { client } = cluster;
     const { leader, followers, key } = yield* startServing(cluster);
@@ -41,23 +41,23 @@ export const noLeader: Step = {
     const hasCampaigned = (id: CourseAddress) => campaigns(id) > 0;
     yield* cluster.until(() => followers.every(hasCampaigned), { polling: followers, pollAfterMs: TIMER_MS });
     const candidates = followers.filter(hasCampaigned);
-    confirm(candidates.length > 0, "No follower was seen to campaign.");
+    confirm(candidates.length > 0, "No follower appeared to start an election.");
     const requests = candidates.flatMap((id) => [client.put(id), client.get(id, key)]);
     cluster.describe(
-      `The leader ${leader} was killed, and all links were cut. ${listText(candidates)} campaigned, and were then ` +
-        "sent a put and a get each.",
+      `The leader ${leader} was killed, and all replicas were disconnected. ${listText(candidates)} started an ` +
+      "election, and each candidate then received a put and a get.",
     );
     yield* cluster.sleep(REACTION_MS);
     const misled = requests.filter(({ answer }) => answer?.type === "redirect");
     cluster.heal();
     yield* put(cluster);
-    cluster.describe("The network was healed. A leader was elected, and other puts went on.");
+    cluster.describe("The network was healed. A leader was elected, and clients kept sending puts.");
     cluster.beginTest();
     yield* requireAnswers(cluster, requests);
     const failed = requests.filter(({ answer }) => answer?.type === "fail");
     if (failed.length > 0)
       cluster.notes.push(
-        `${failed.length} of ${requests.length} requests got "fail", and such answers cost points in the configs. ${HOLD}`,
+        `${failed.length} of ${requests.length} requests got "fail", which can cost points in the test configs. ${HOLD}`,
       );
     else if (misled.length > 0)
       cluster.notes.push(
@@ -68,26 +68,26 @@ export const noLeader: Step = {
 
 export const heldRequests: Step = {
   name: "held-requests",
-  summary: "a deposed leader answers the requests that it held",
+  summary: "a deposed leader answers its pending requests",
   rule:
-    "In the paper, a client retries after a timeout (§8). The course's clients never do, so every request needs an " +
-    "answer from a replica.",
+    "In the paper, a client retries after a timeout (§8). The course's clients never do, so the replicas must " +
+    "respond to every request.",
   symptoms: ["wrong", "stuck"],
   advice:
-    "Keep each request until you have answered it. When another leader's entry replaces that of a put, redirect the " +
-    "put's client. Redirect waiting gets as soon as you know the new leader.",
-  stricter: "A few unanswered requests cost points in the configs, but don't fail a run.",
+    "Keep each request until you have responded to it. When a new leader overwrites the log entry of a pending " +
+    "put, redirect that client. Redirect pending gets as soon as you know the new leader.",
+  stricter: "A few unanswered requests cost points in the test configs, but don't fail a run.",
   *run(cluster) {
     const { leader, followers, key } = yield* startServing(cluster);
     cluster.cutOff(leader);
     const { request, sentTo } = trackPut(cluster, leader);
     const held = [request, cluster.client.get(leader, key)];
-    cluster.describe(`The leader ${leader} was cut off, and was then sent a put and a get.`);
+    cluster.describe(`The leader ${leader} was cut off, and then received a put and a get.`);
     const isRejectedAtOnce = yield* cluster.until(() => request.answer, { timeoutMs: ANSWER_MS / 5 });
-    confirm(sentTo.size > 0 || !isRejectedAtOnce, `${leader} answered the put at once, so it held nothing.`);
+    confirm(sentTo.size > 0 || !isRejectedAtOnce, `${leader} responded to the put immediately, so the put was never pending.`);
     yield* put(cluster, { among: followers });
     cluster.heal();
-    cluster.describe("The others elected a leader. The network was healed, and other puts went on.");
+    cluster.describe("The other replicas elected a leader. The network was healed, and clients kept sending puts.");
     cluster.beginTest();
     yield* requireAnswers(cluster, held);
     // Detects an "ok" for a put whose entry was overwritten.
@@ -98,43 +98,45 @@ export const heldRequests: Step = {
 export const readNewLeader: Step = {
   name: "read-new-leader",
   summary: "a new leader returns its predecessor's last put",
-  rule: "A new leader has all committed entries, but learns which they are only by committing an entry of its own term (§8).",
+  rule: "A new leader has all committed entries, but it does not know which entries are committed until it commits an " +
+    "entry from its own term (§8).",
   symptoms: ["wrong"],
   advice:
-    "Append an empty entry after winning an election, and hold gets until it is committed and applied. Or put gets " +
-    "into the log, and answer them when they are applied.",
-  stricter: "The grader seldom reads the last put in the moment after an election.",
+    "Append a no-op entry after winning an election, and delay gets until that entry is committed and applied. " +
+    "Alternatively, append gets to the log, and respond when they are applied.",
+  stricter: "The grader rarely reads the latest value immediately after an election.",
   *run(cluster) {
     const { traffic, client } = cluster;
     const { leader, followers, key } = yield* startServing(cluster);
     const last = client.put(leader, { key });
     yield* delayUntil(cluster, { leader, followers }, () => last.answer !== undefined);
-    confirm(isOk(last), `The leader ${leader} did not acknowledge a single put within ${durationText(BATCH_MS)}.`);
+    confirm(isOk(last), `The leader ${leader} did not acknowledge the put within ${durationText(BATCH_MS)}.`);
     crash(cluster, leader);
     cluster.describe(`The leader ${leader} was killed as it acknowledged a put, and its last messages were lost.`);
     cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
     const heartbeats = traffic.count("heartbeats");
     const successor = yield* cluster.until(() => followers.find((id) => heartbeats(id) > 0), { polling: followers });
-    confirm(successor, "No other replica was seen to lead.");
+    confirm(successor, "No other replica appeared to become the leader.");
     const get = client.get(successor, key);
-    cluster.describe(`${successor} was elected, and was sent a get of that key before its first append had arrived.`);
+    cluster.describe(`${successor} was elected, and received a get for that key before its first AppendEntries was delivered.`);
     cluster.beginTest();
     cluster.stopIntercepting();
     yield* cluster.until(() => get.answer, { timeoutMs: BATCH_MS });
-    confirm(isOk(get) || heartbeats(...cluster.except(successor)) === 0, `${successor} lost its leadership meanwhile.`);
+    confirm(isOk(get) || heartbeats(...cluster.except(successor)) === 0, `${successor} lost leadership during the step.`);
     yield* readAfterPut(cluster, [last]);
   },
 };
 
 export const readOldLeader: Step = {
   name: "read-old-leader",
-  summary: "a replica that is cut off returns no old value",
+  summary: "an isolated replica returns no stale value",
   rule: "Only the leader answers gets, and it first checks with a majority that it has not been deposed (§8).",
   symptoms: ["wrong"],
   advice:
-    "Redirect gets on followers. On the leader, hold a get until a majority has confirmed a heartbeat that was sent " +
-    "after it, or append each get to the log. A lease also works, if it ends before another leader can be elected.",
-  stricter: "The grader's clients seldom write on one side of a partition, and then read on the other.",
+    "Redirect gets on followers. On the leader, delay each get until a majority has acknowledged a heartbeat that " +
+    "was sent after the get arrived, or append each get to the log. A leader lease also works, if it expires " +
+    "before another leader can be elected.",
+  stricter: "The grader's clients rarely write on one side of a partition, and then read on the other.",
   lesson: "stale-read",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
@@ -159,7 +161,7 @@ function* requireAnswers(cluster: Cluster, requests: readonly Request[]): Script
   }
   const dropped = unanswered();
   if (dropped !== undefined)
-    stuck(`After ${durationText(elapsedMs())}, the ${dropped.type} at ${dropped.to} still had no answer.`);
+    stuck(`After ${durationText(elapsedMs())}, ${dropped.to} still had not responded to the ${dropped.type}.`);
 }
 
 /** Isolates a replica, overwrites `key` on the others, reads the key from that replica, and heals the network. */
@@ -171,7 +173,7 @@ function* readOverwritten(
   cluster.describe(`The ${role} ${replica} was cut off.`);
   yield* put(cluster, { key, among: cluster.except(replica) });
   const get = cluster.client.get(replica, key);
-  cluster.describe(`The others overwrote a key, and ${replica} was sent a get of it.`);
+  cluster.describe(`The other replicas overwrote a key, and ${replica} then received a get for that key.`);
   yield* cluster.until(() => get.answer, { timeoutMs: ANSWER_MS });
   cluster.heal();
 }

@@ -24,9 +24,9 @@ export const hello: Step = {
   rule: "A replica's first message is a hello, from which the simulator learns its port (the course's protocol).",
   symptoms: ["wrong", "protocol", "exited"],
   advice:
-    "Your program gets a port, its own id and the other ids as arguments. Open a UDP socket, and send 127.0.0.1 at " +
-    'that port one JSON object, with your id as "src", FFFF as "dst" and "leader", and hello as "type". Then keep ' +
-    "receiving on the same socket.",
+    "Your program's arguments are a port, its own ID and the other replicas' IDs. Open a UDP socket, and send one " +
+    'JSON object to that port on 127.0.0.1, with your ID as "src", FFFF as "dst" and "leader", and hello as ' +
+    '"type". Then keep receiving on the same socket.',
   *run(cluster) {
     cluster.describe("Five replicas were started.");
     cluster.beginTest();
@@ -39,13 +39,14 @@ export const elect: Step = {
   name: "elect",
   summary: "all replicas name one leader",
   rule:
-    "A follower that hears no leader for a random timeout starts a new term, and asks for votes. It leads once a " +
-    "majority has voted for it (§5.2).",
+    "A follower that hears from no leader within its randomized election timeout starts a new term and requests " +
+    "votes. It becomes the leader once a majority has voted for it (§5.2).",
   symptoms: ["stuck"],
   advice:
-    "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
-    'vote. The winner notifies the others. Name the leader in the "leader" field of every message, or FFFF while ' +
-    'you know none. Answer clients with "fail" for now. The step `no-leader` says what to do instead.',
+    "Add a term, a random election timeout, and messages to request and grant votes. Count the candidate's own " +
+    'vote, and have the winner notify the other replicas. Set the "leader" field of every message to the leader\'s ' +
+    'ID, or to FFFF if the leader is unknown. Respond to clients with "fail" for now; the step `no-leader` ' +
+    "replaces this later.",
   lesson: "election",
   *run(cluster) {
     yield* awaitHellos(cluster);
@@ -61,9 +62,9 @@ export const heartbeat: Step = {
   rule: "A leader repeats its heartbeats while idle, so that its followers don't time out (§5.2).",
   symptoms: ["stuck"],
   advice:
-    "Let the leader send every follower a message several times per election timeout. Wait for a datagram only until " +
-    "the next timer is due: a wait without a timeout stops all timers.",
-  stricter: "The grader's clients send requests all the time, and those wake a replica that has no timers.",
+    "Have the leader send every follower a message several times per election timeout. Wait for a datagram only " +
+    "until the next timer is due, because a blocking receive without a timeout keeps your timers from firing.",
+  stricter: "The grader's clients send requests constantly, which wakes up even a replica whose timers don't work.",
   *run(cluster) {
     let { leader } = yield* startElected(cluster);
     cluster.describe("A leader was elected, and then no client sent a request.");
@@ -89,12 +90,13 @@ export const reElect: Step = {
   name: "re-elect",
   summary: "a dead leader is replaced",
   rule:
-    "Every election has a new term, in which each replica has a new vote. An election without a winner times out, " +
-    "and another begins (§5.2).",
+    "Every election starts a new term, in which each replica can vote again. If an election has no winner, it " +
+    "times out and a new election starts (§5.2).",
   symptoms: ["stuck"],
   advice:
-    "Keep the election timer running on followers and candidates, and draw a new random timeout each time. Clear the " +
-    "vote when the term grows, on a candidate too. Three votes of five are enough, the candidate's own included.",
+    "Keep the election timer running on followers and candidates, and choose a new random timeout each time. Clear " +
+    "votedFor whenever the term increases, even on a candidate. Three of five votes are enough, including the " +
+    "candidate's own.",
   lesson: "split-vote",
   *run(cluster) {
     const { leader } = yield* startElected(cluster);
@@ -103,7 +105,7 @@ export const reElect: Step = {
     cluster.beginTest();
     const successor = yield* awaitLeader(cluster);
     cluster.kill(successor);
-    cluster.describe(`Its successor ${successor} was killed too, which left three of five.`);
+    cluster.describe(`Its successor ${successor} was killed too, which left three of the five replicas.`);
     yield* awaitLeader(cluster);
   },
 };
@@ -115,8 +117,8 @@ export const followerTimer: Step = {
   symptoms: ["stuck"],
   advice:
     "In every role, wait for a datagram only until the next timer is due. Check the election timer after each wait, " +
-    "also if nothing has arrived.",
-  stricter: "The grader's clients send requests all the time, and those wake a follower that waits without a timeout.",
+    "even if nothing has arrived.",
+  stricter: "The grader's clients send requests constantly, which wakes up a follower that waits without a timeout.",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
     cluster.kill(leader);
@@ -127,7 +129,7 @@ export const followerTimer: Step = {
     const campaigns = cluster.traffic.count("campaigns");
     const timeoutMs = cluster.timeoutMs / 2;
     if (yield* cluster.until(() => campaigns(...followers) > 0, { timeoutMs })) return;
-    yield* requireTimers(cluster, `No idle follower campaigned in ${durationText(timeoutMs)}.`);
+    yield* requireTimers(cluster, `No idle follower started an election within ${durationText(timeoutMs)}.`);
   },
 };
 
@@ -135,13 +137,14 @@ export const stableLeader: Step = {
   name: "stable-leader",
   summary: "a healthy leader keeps leading",
   rule:
-    "A follower remains one as long as it hears from the leader (§5.2). Heartbeats must be much more frequent than " +
-    "election timeouts (§5.6).",
+    "A follower does not start an election as long as it hears from the leader (§5.2). The heartbeat interval must " +
+    "be much shorter than the election timeout (§5.6).",
   symptoms: ["stuck"],
   advice:
-    "Reset the election timer at every message of the current leader, and stop it on the leader itself. Make the " +
-    "shortest election timeout several times as long as the heartbeat interval. Requests must not postpone heartbeats.",
-  stricter: "Needless elections cost messages and latency in the configs, but don't fail a run by themselves.",
+    "Reset the election timer on every message from the current leader, and stop the timer on the leader itself. " +
+    "Make the shortest election timeout several times as long as the heartbeat interval. Client requests must not " +
+    "delay heartbeats.",
+  stricter: "Unnecessary elections add messages and latency in the test configs, but don't directly fail a run.",
   *run(cluster) {
     const { leader: first } = yield* startElected(cluster);
     cluster.kill(first);
@@ -151,13 +154,14 @@ export const stableLeader: Step = {
     cluster.describe(
       `To measure the election timeout, ${first} was killed. It was replaced in ${durationText(electionMs())}.`,
     );
-    cluster.describe(`A leader then had to last ${durationText(timeoutMs)} with requests, and as long without.`);
+    cluster.describe(`The leader then had to remain stable for ${durationText(timeoutMs)} with client requests, and for the same ` +
+      "time without them.");
     cluster.beginTest();
     // A stall delays the heartbeats, so one long stall can depose a correct leader, however long its tenure was.
     const toleratedStallMs = electionMs() / 2;
     const tenures: string[] = [];
     for (let leaders = 0; tenures.length < LEADERS_MAX; leaders++) {
-      confirm(leaders < 3 * LEADERS_MAX, "Leaders kept changing, but mostly after a stall of the runner itself.");
+      confirm(leaders < 3 * LEADERS_MAX, "The leader kept changing, but mostly because the test runner stalled.");
       const wasDisturbed = cluster.clock.watchStalls(toleratedStallMs);
       const tenureMs = cluster.clock.stopwatch();
       const isDeposed = watchLeader(cluster, leader);
@@ -171,14 +175,14 @@ export const stableLeader: Step = {
       if (!isExcused) tenures.push(tenure);
       leader = current;
     }
-    stuck(`No message was lost, but each leader was replaced, or campaigned again: ${listText(tenures)}.`);
+    stuck(`No message was lost, but each leader was replaced or started a new election: ${listText(tenures)}.`);
   },
 };
 
 export const redirect: Step = {
   name: "redirect",
   summary: "followers send clients to the leader",
-  rule: "A replica that doesn't lead rejects a client's request, and names the leader (§8).",
+  rule: "A replica that is not the leader rejects client requests, and tells the client who the leader is (§8).",
   symptoms: ["stuck", "protocol"],
   advice:
     'On a follower, answer a request with the type "redirect", the request\'s "MID", and the leader\'s id in "leader". ' +
@@ -188,22 +192,22 @@ export const redirect: Step = {
     const isDeposed = watchLeader(cluster, leader);
     const atLeader = cluster.client.put(leader);
     const puts = followers.map((id) => track(cluster, cluster.client.put(id)));
-    cluster.describe(`All replicas named ${leader} as the leader, and each was sent a put.`);
+    cluster.describe(`All replicas named ${leader} as the leader, and each received a put.`);
     cluster.beginTest();
     const reachesLeader = ({ request, sentTo }: TrackedPut) =>
       isOk(request) || sentTo.has(leader) || (request.answer?.type === "redirect" && request.answer.leader === leader);
     yield* cluster.until(() => puts.every((put) => put.request.answer ?? reachesLeader(put)) || isDeposed());
     yield* cluster.until(() => atLeader.answer, { timeoutMs: REACTION_MS });
-    confirm(!isDeposed(), `${leader} lost its leadership meanwhile.`);
+    confirm(!isDeposed(), `${leader} lost leadership during the step.`);
     const misled = puts.find((put) => !reachesLeader(put))?.request;
-    if (misled !== undefined) stuck(`The put at the follower ${misled.to} got ${answerText(misled)}.`);
+    if (misled !== undefined) stuck(`The put sent to the follower ${misled.to} got ${answerText(misled)}.`);
     if (atLeader.answer?.type !== "redirect") return;
     // A new leader may still have been busy with the entries of earlier terms.
     yield* cluster.sleep(5 * REACTION_MS);
     const again = cluster.client.put(leader);
     yield* cluster.until(() => again.answer, { timeoutMs: 5 * REACTION_MS });
-    confirm(!isDeposed(), `${leader} lost its leadership meanwhile.`);
-    if (again.answer?.type === "redirect") stuck(`A put at the leader itself got ${answerText(again)}.`);
+    confirm(!isDeposed(), `${leader} lost leadership during the step.`);
+    if (again.answer?.type === "redirect") stuck(`A put sent to the leader itself got ${answerText(again)}.`);
   },
 };
 
@@ -213,19 +217,19 @@ export const stepDown: Step = {
   rule: "A replica that sees a higher term adopts it, and becomes a follower. It rejects messages of a lower term (§5.1).",
   symptoms: ["stuck"],
   advice:
-    "Put the term into every message between replicas. Compare it with your own before anything else, in every role " +
-    "and for replies too.",
-  stricter: "The grader delays no messages, and notices a second leader only by wrong or missing answers.",
+    "Include the term in every message between replicas. When a message arrives, first compare its term with your " +
+    "own. Do this in every role, and for replies too.",
+  stricter: "The grader does not delay messages, and detects a second leader only through incorrect or missing responses.",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
     const heldFor = holdOneRound(cluster, leader);
     yield* cluster.until(() => heldFor.size > 0, { polling: [leader] });
-    confirm(heldFor.size > 0, `${leader} sent its followers nothing.`);
+    confirm(heldFor.size > 0, `${leader} sent no messages to its followers.`);
     cluster.describe(`The leader ${leader} was cut off, and its last messages were delayed.`);
     const successor = yield* awaitLeader(cluster, followers);
     cluster.release();
     const puts = cluster.except(leader, successor).map((id) => track(cluster, cluster.client.put(id)));
-    cluster.describe(`The others elected ${successor}. Its followers then got the delayed messages, and a put each.`);
+    cluster.describe(`The other replicas elected ${successor}. Each of its followers then received the delayed messages and a put.`);
     cluster.beginTest();
     yield* cluster.until(() => puts.every(({ request }) => request.answer), { timeoutMs: 2 * REACTION_MS });
     const misled = puts
@@ -240,19 +244,19 @@ export const stepDown: Step = {
 
 export const minorityLoses: Step = {
   name: "minority-loses",
-  summary: "two of five elect no leader",
+  summary: "a minority cannot elect a leader",
   rule: "A candidate wins only with the votes of a majority of the whole cluster, all in the same term (§5.2).",
   symptoms: ["wrong"],
   advice:
-    "Require three votes of five, however many replicas seem to be alive. Count only granted votes, and start every " +
-    "election with the candidate's own vote alone.",
-  stricter: "The grader notices a second leader only if a client gets a wrong answer.",
+    "Require three of five votes, no matter how many replicas seem to be alive. Count only granted votes, and " +
+    "reset the count to the candidate's own vote at the start of every election.",
+  stricter: "The grader detects a second leader only if a client receives an incorrect response.",
   lesson: "election",
   *run(cluster) {
     const { traffic } = cluster;
     const minority = (yield* startElected(cluster)).followers.slice(0, 2);
-    // Votes from before the cut could rightly elect one of them, so they must be seen to follow once more.
-    confirm(!minority.includes(yield* awaitLeader(cluster)), "The leader changed before the cut.");
+    // Votes from before the partition could legitimately elect one of the two, so check that both are still followers.
+    confirm(!minority.includes(yield* awaitLeader(cluster)), "The leader changed before the partition was created.");
     const campaigns = traffic.count("campaigns");
     cluster.cutOff(...minority);
     cluster.describe(`The followers ${listText(minority)} were cut off from the other three.`);
@@ -260,10 +264,11 @@ export const minorityLoses: Step = {
     const winner = () => minority.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
     yield* cluster.until(() => winner() ?? campaigns(...minority) >= 4, { polling: minority });
     const leader = yield* cluster.until(winner, { timeoutMs: REACTION_MS });
-    confirm(campaigns(...minority) > 0, "Neither was seen to campaign.");
+    confirm(campaigns(...minority) > 0, "Neither follower appeared to start an election.");
     if (leader === undefined) return;
     yield* confirmAccepted(cluster, leader, minority);
-    wrong(`${leader} campaigned, and could get at most two votes. It then acted as the leader, and both named it.`);
+    wrong(`${leader} started an election in which it could receive at most two votes. It then acted as the leader, and ` +
+      "both replicas in the minority named it as their leader.");
   },
 };
 
@@ -306,14 +311,14 @@ function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<Cour
 function* requireTimers(cluster: Cluster, silence: string): Script {
   cluster.connect();
   for (const id of cluster.running) cluster.client.put(id);
-  cluster.describe(`${silence} Then all links were cut, and each replica was sent one put.`);
+  cluster.describe(`${silence} Then all replicas were disconnected, and each received one put.`);
   yield* cluster.sleep(REACTION_MS);
   const messages = cluster.traffic.count("messages");
   if (!(yield* cluster.until(() => messages(...cluster.running) > 0))) {
     const time = durationText(cluster.timeoutMs);
     stuck(
-      `No datagram reached a replica for ${time}, and none sent a heartbeat, a retry or a vote request in that time.`,
+      `The replicas received no datagrams for ${time}, and sent no heartbeat, retry or vote request in that time.`,
     );
   }
-  cluster.notes.push(`${silence} That is allowed, because timers ran while a client waited.`);
+  cluster.notes.push(`${silence} This is allowed, because the timers did fire while a client request was pending.`);
 }

@@ -50,13 +50,13 @@ export const figure8: Step = {
   name: "figure-8",
   summary: "an older term's entry isn't committed by counting",
   rule:
-    "A leader commits only an entry of its own term by counting replicas. Older entries are committed with it " +
-    "(§5.4.2, Figure 8).",
+    "A leader commits an entry by counting replicas only if the entry is from its current term. Earlier entries " +
+    "are then committed indirectly (§5.4.2, Figure 8).",
   symptoms: ["wrong"],
   advice:
-    "Advance the commit index only to an entry of the current term, and never change an entry's term. An empty entry " +
-    "after each election commits the older ones.",
-  stricter: "This takes three changes of leader at chosen moments, which no config has.",
+    "Advance the commit index only to an entry from the current term, and never change an entry's term. To commit " +
+    "earlier entries, append a no-op entry after each election.",
+  stricter: "This scenario requires three precisely timed leader changes, which no test config has.",
   lesson: "figure-8",
   *run(cluster) {
     const { key, ...first } = yield* startServing(cluster);
@@ -69,7 +69,8 @@ export const figure8: Step = {
       const isSplit = wasSplit(cluster, spread, earlier);
       const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestLength(spread));
       if (isSplit || !spread.canGrow || growth < GROWTH.min) return yield* finish(cluster, spread, { key, isSplit });
-      cluster.describe("One append may have held them all. So the network was healed, to start again with more.");
+      cluster.describe("The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
+        "started over with more entries.");
       cluster.stopIntercepting();
       cluster.heal();
       yield* readAfterPut(cluster, [{ key }]);
@@ -91,7 +92,7 @@ function* stageUntilSpread(
 
   const s5 = yield* electWithoutReplicating(cluster, majority);
   cluster.client.put(s5);
-  cluster.describe(`The other three elected ${s5}. It was sent a put, and none of its appends arrived.`);
+  cluster.describe(`The other three elected ${s5}. It received a put, but all its AppendEntries requests were dropped.`);
 
   const s3 = cluster.random.pick(majority.filter((id) => id !== s5));
   const appended = stranded.slice(0, countAppended(stranded));
@@ -125,7 +126,7 @@ function* strandInBursts(
     for (let at = sent + 1; at < Math.min(total, sent + BURST_PUTS); at++) client.put(leader);
     puts.push(track(cluster, client.put(leader)));
   }
-  if (total > BURST_PUTS) cluster.describe(`It was sent ${total - BURST_PUTS} more.`);
+  if (total > BURST_PUTS) cluster.describe(`The leader received ${total - BURST_PUTS} more puts.`);
   cluster.cutOff(leader, follower);
   return puts;
 }
@@ -145,10 +146,10 @@ function* finish(
   if (hasWon || isSplit) return;
   // On a busy machine, a leader may step down in the middle of a long burst.
   const isWorthRetry = total > ENTRIES.first && !isComplete && cluster.attempt < 3;
-  confirm(!isWorthRetry, `${s1} was not seen to append all ${total} puts.`);
+  confirm(!isWorthRetry, `The tester could not confirm that ${s1} appended all ${total} puts.`);
   cluster.notes.push(
-    "The rule may be untested: the old entries may have travelled in one append with a new one. The last candidate " +
-      "then loses, as in case (e) of Figure 8, with the rule or without it.",
+    "The rule may be untested: the old entries may have been sent in the same AppendEntries request as a new " +
+    "entry. In that case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
   );
 }
 
@@ -179,7 +180,7 @@ function* electWithoutReplicating(cluster: Cluster, among: Group): Script<Course
   );
   const heartbeats = traffic.count("heartbeats");
   const leader = yield* cluster.until(() => among.find((id) => heartbeats(id) > 0), { polling: among });
-  confirm(leader, `None of ${listText(among)} was seen to lead.`);
+  confirm(leader, `None of ${listText(among)} appeared to become the leader.`);
   return leader;
 }
 
@@ -196,7 +197,7 @@ function* spreadOldEntries(
   // Some leaders repair a log only when they have a new entry. That is case (e) of the figure.
   if (!(yield* spreading())) cluster.client.put(leader);
   const hasSpread = yield* spreading();
-  confirm(hasSpread, `No message of ${leader} to ${follower} was seen to carry the old entries.`);
+  confirm(hasSpread, `The tester could not find the old entries in any message from ${leader} to ${follower}.`);
   const link = { leader, followers: [follower] };
   if (yield* delayUntil(cluster, link, isAcknowledged)) return;
   // The get comes last, because it may become an entry of the new term.

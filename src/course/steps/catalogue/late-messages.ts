@@ -17,15 +17,16 @@ const STRANDED_PUTS = 30;
 
 export const lateAppend: Step = {
   name: "late-append",
-  summary: "an old append removes no entries",
+  summary: "a stale AppendEntries removes no entries",
   rule:
-    "A follower deletes entries only from one that conflicts with a new entry. An append whose entries it already " +
-    "has changes nothing (§5.3, §5.5, Figure 2).",
+    "A follower truncates its log only at an entry that conflicts with a new entry. If it already has all entries " +
+    "in an AppendEntries request, its log does not change (§5.3, §5.5, Figure 2).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Don't cut your log after the preceding entry of every append. Skip each entry that you have with the same index " +
-    "and term, and cut only at the first whose term differs. An append without entries cuts nothing.",
-  stricter: "The grader neither delays nor repeats messages.",
+    "Don't truncate your log after prevLogIndex on every AppendEntries request. Skip each entry that you already " +
+    "have with the same index and term, and truncate only at the first entry whose term differs. A request without " +
+    "entries never truncates the log.",
+  stricter: "The grader never delays or duplicates messages.",
   lesson: "log-repair",
   *run(cluster) {
     const { leader, followers, key } = yield* startServing(cluster);
@@ -44,8 +45,8 @@ export const lateAppend: Step = {
     appends.repeatFrom(leader);
     crash(cluster, leader);
     cluster.describe(
-      `The leader ${leader} acknowledged two puts of one key. The append of the first then reached its followers ` +
-        `again, and ${leader} was killed.`,
+      `The leader ${leader} acknowledged two puts to the same key. Its followers then received a duplicate of the ` +
+      `AppendEntries request for the first put, and ${leader} was killed.`,
     );
     cluster.beginTest();
     yield* readAfterPut(cluster, [last]);
@@ -54,19 +55,20 @@ export const lateAppend: Step = {
 
 export const lateReply: Step = {
   name: "late-reply",
-  summary: "an old reply confirms no newer entries",
+  summary: "a stale reply acknowledges no newer entries",
   rule:
-    "A reply confirms only the entries up to the end of its own append, and only to the leader of that term " +
-    "(§5.1, §5.3, Figure 2).",
+    "An AppendEntries reply acknowledges entries only up to the last entry of its request, and is valid only in " +
+    "the term of that request (§5.1, §5.3, Figure 2).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Let a reply carry its term, and the index of the last entry of its append. Ignore a reply of an older term. " +
-    "Raise the follower's match index to the index in the reply: neither to the end of your log, nor by a count.",
-  stricter: "The grader neither delays nor repeats messages.",
+    "In each AppendEntries reply, include the term and the index of the request's last entry. Ignore replies from " +
+    "older terms. Raise the follower's matchIndex to the index in the reply; don't set it to the end of your log, " +
+    "or increment it by a number of entries.",
+  stricter: "The grader never delays or duplicates messages.",
   *run(cluster) {
     yield* replyToEarlierAppend(cluster, yield* startServing(cluster));
     cluster.stopIntercepting();
-    cluster.describe("All messages arrived again.");
+    cluster.describe("Normal message delivery resumed.");
     yield* put(cluster);
     yield* settle(cluster);
     yield* replyFromEarlierTerm(cluster, rolesUnder(cluster, yield* findLeader(cluster)));
@@ -92,15 +94,15 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
   yield* cluster.until(() => last.sentTo.size > 0, { timeoutMs: ROUND_TRIP_MS });
   const replies = cluster.release();
   cluster.describe(
-    `The leader ${leader} was sent a put, and the replies of ${listText([...replied])} were delayed. It was then cut ` +
-      "off, and sent a second put. Only the delayed replies reached it, three times each.",
+    `The leader ${leader} received a put, and the replies from ${listText([...replied])} were delayed. The leader ` +
+    "was then cut off, and received a second put. Only the delayed replies reached it, three times each.",
   );
   cluster.beginTest();
   yield* cluster.until(() => last.sentTo.size > 0 || last.request.answer, { timeoutMs: BATCH_MS });
   for (const id of [...replied, ...replied]) replies.repeatFrom(id);
   if (yield* cluster.until(() => isOk(last.request), { timeoutMs: 2 * REACTION_MS }))
-    wrong(`The second put got "ok", although only ${leader} can have it.`);
-  confirm(last.sentTo.size > 0, `No message of ${leader} was seen to carry the second put.`);
+    wrong(`The second put got "ok", although only ${leader} could have stored it.`);
+  confirm(last.sentTo.size > 0, `The tester could not find the second put in any message from ${leader}.`);
 }
 
 /**
@@ -117,13 +119,13 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
     return "hold";
   });
   if (!(yield* cluster.until(() => isHeld, { timeoutMs: BATCH_MS }))) {
-    cluster.notes.push("Replies of an older term are untested: without a majority, the leader sent too few entries.");
+    cluster.notes.push("Replies from an older term are untested, because the leader sent too few entries while it had no majority.");
     return;
   }
   yield* cluster.sleep(2 * ROUND_TRIP_MS);
   cluster.intercept(() => "pass");
   cluster.kill(late);
-  cluster.describe(`The last replies of ${late} were delayed, and it was killed.`);
+  cluster.describe(`The last replies from ${late} were delayed, and it was killed.`);
 
   // Keep the old leader from campaigning with its longer log, or this step would depend on the rule of `older-log`.
   cluster.pause([leader]);
@@ -135,7 +137,7 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
   yield* repairAndElect(cluster, leader, repairing);
   cluster.heal();
   yield* put(cluster);
-  confirm((yield* findLeader(cluster)) === leader, `${leader} lost its leadership meanwhile.`);
+  confirm((yield* findLeader(cluster)) === leader, `${leader} lost leadership during the step.`);
   cluster.describe(`The other three elected ${successor}. Later, ${leader} got their entries, and was elected again.`);
 
   const follower = cluster.random.pick(cluster.except(leader));
@@ -143,8 +145,8 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
   const { request, sentTo } = trackPut(cluster, leader);
   yield* cluster.until(() => sentTo.has(follower) || request.answer, { timeoutMs: BATCH_MS });
   cluster.release();
-  cluster.describe(`${leader} could reach only ${follower}, and was sent a put. Then the replies of ${late} arrived.`);
+  cluster.describe(`${leader} could reach only ${follower}, and received a put. Then the replies from ${late} arrived.`);
   if (yield* cluster.until(() => isOk(request), { timeoutMs: 2 * REACTION_MS }))
-    wrong(`The put got "ok", although only ${leader} and ${follower} can have it.`);
-  confirm(sentTo.has(follower), `No message of ${leader} to ${follower} was seen to carry the last put.`);
+    wrong(`The put got "ok", although only ${leader} and ${follower} could have stored it.`);
+  confirm(sentTo.has(follower), `The tester could not find the last put in any message from ${leader} to ${follower}.`);
 }

@@ -18,9 +18,9 @@ export const lateVote: Step = {
   rule: "A candidate needs the votes of a majority of different replicas, all granted in its current term (§5.1, §5.2).",
   symptoms: ["wrong"],
   advice:
-    "Send the term with each vote, and ignore a vote whose term isn't your current one. Keep the voters' ids in a " +
-    "set instead of counting messages, and empty that set at each election.",
-  stricter: "The grader neither delays nor repeats messages.",
+    "Include the term in each vote, and ignore votes that are not from your current term. Keep the voters' IDs in " +
+    "a set instead of counting messages, and clear the set at the start of each election.",
+  stricter: "The grader never delays or duplicates messages.",
   lesson: "election",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
@@ -28,14 +28,15 @@ export const lateVote: Step = {
     cluster.kill(leader);
     yield* holdVotes(cluster, candidate, voters);
     cluster.describe(
-      `The leader ${leader} was killed. ${candidate} campaigned, and the replies of ${listText(voters)} were delayed.`,
+      `The leader ${leader} was killed. ${candidate} started an election, and the replies from ${listText(voters)} ` +
+      "were delayed.",
     );
     const successor = yield* electAnother(cluster, candidate, voters);
     cluster.describe(`${successor} was elected, and ${candidate} followed it.`);
     const partner = cluster.random.pick(voters.filter((id) => id !== successor));
     yield* deliverOldVotes(cluster, candidate, partner);
-    // The partner must hold no votes either.
-    confirm((yield* awaitLeader(cluster, voters)) !== partner, "The leader changed before the cut.");
+    // Check that the partner is a follower too, so that it has no votes from before the partition.
+    confirm((yield* awaitLeader(cluster, voters)) !== partner, "The leader changed before the partition was created.");
     yield* repeatVotes(cluster, [candidate, partner]);
   },
 };
@@ -69,8 +70,8 @@ function* electAnother(cluster: Cluster, candidate: CourseAddress, voters: Group
   cluster.resume([candidate]);
   const leader = yield* awaitLeader(cluster);
   confirm(leader !== candidate, `${candidate} won a later election.`);
-  // New votes could rightly elect the candidate, so it must be seen to follow once more.
-  confirm((yield* awaitLeader(cluster)) === leader, "The leader changed before the cut.");
+  // New votes could legitimately elect the candidate, so check that it is still a follower.
+  confirm((yield* awaitLeader(cluster)) === leader, "The leader changed before the partition was created.");
   return leader;
 }
 
@@ -80,9 +81,9 @@ function* deliverOldVotes(cluster: Cluster, candidate: CourseAddress, partner: C
   cluster.intercept(({ from, to }) => (from === candidate || to === candidate ? "lose" : "pass"));
   yield* cluster.sleep(ROUND_TRIP_MS);
   yield* awaitCampaign(cluster, candidate);
-  confirm(!hasWon(), `${candidate} seemed to lead before the delayed replies had arrived.`);
+  confirm(!hasWon(), `${candidate} appeared to be the leader before the delayed replies arrived.`);
   cluster.release();
-  cluster.describe(`${candidate} was cut off, and campaigned again. Only the delayed replies reached it.`);
+  cluster.describe(`${candidate} was cut off, and started a new election. Only the delayed replies reached it.`);
   cluster.beginTest();
   if (!(yield* cluster.until(hasWon, { timeoutMs: REACTION_MS }))) return;
   cluster.cutOff(candidate, partner);
@@ -98,7 +99,7 @@ function* repeatVotes(cluster: Cluster, pair: Group): Script {
   const winner = () => pair.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
   cluster.cutOff(...pair);
   cluster.intercept(({ from }) => (pair.includes(from) ? "hold" : "pass"));
-  cluster.describe(`${listText(pair)} then reached only each other, and each of their messages arrived three times.`);
+  cluster.describe(`${listText(pair)} could then reach only each other, and each of their messages was delivered three times.`);
   const deliverThrice = () => {
     if (winner() !== undefined) return winner();
     const released = cluster.release();
@@ -107,9 +108,9 @@ function* repeatVotes(cluster: Cluster, pair: Group): Script {
   };
   yield* cluster.until(() => deliverThrice() ?? campaigns(...pair) >= 4, { polling: pair });
   const leader = yield* cluster.until(deliverThrice, { timeoutMs: REACTION_MS });
-  confirm(campaigns(...pair) > 0, "Neither was seen to campaign.");
+  confirm(campaigns(...pair) > 0, "Neither follower appeared to start an election.");
   if (leader === undefined) return;
   cluster.stopIntercepting();
   yield* confirmAccepted(cluster, leader, pair);
-  wrong(`${leader} acted as the leader, although only one other replica can have voted for it.`);
+  wrong(`${leader} acted as the leader, although only one other replica could have voted for it.`);
 }

@@ -21,29 +21,31 @@ interface Election {
 
 export const oneVote: Step = {
   name: "one-vote",
-  summary: "of two candidates in a term, only one wins",
+  summary: "only one of two candidates in a term wins",
   rule: "A replica votes for at most one candidate in a term, so a term has at most one leader (§5.2).",
   symptoms: ["wrong"],
   advice:
-    "Remember your vote, a candidate's own too, and refuse all other candidates of that term. Clear the vote only " +
-    "when the term grows, not at a heartbeat.",
-  stricter: "Two candidates seldom ask at the same moment in the configs.",
+    "Remember your vote in votedFor, including a candidate's vote for itself, and reject all other candidates in " +
+    "that term. Clear votedFor only when the term increases, not when a heartbeat arrives.",
+  stricter: "In the test configs, two candidates rarely request votes at the same time.",
   lesson: "election",
   attemptsMax: 12,
   *run(cluster) {
     const { leader: old, key } = yield* startServing(cluster);
-    cluster.describe(`The messages of the leader ${old} were lost, and all others were delayed.`);
+    cluster.describe(`Messages from the leader ${old} were dropped, and all other messages were delayed.`);
     const election = yield* holdTwoCampaigns(cluster, old);
     const { first, second, voters } = election;
     cluster.describe(
-      `${first} and ${second} timed out once each. Their requests were then delivered to ${listText(voters)} together.`,
+      `${first} and ${second} each timed out once. Their vote requests were then delivered to ${listText(voters)} ` +
+      "at the same time.",
     );
     cluster.beginTest();
     if ((yield* countWinners(cluster, election)) === 1) return;
-    cluster.describe("Both then acted as the leader. A client put a key at one, and read it at the other.");
+    cluster.describe("Both candidates then acted as the leader. A client wrote a key to one, and read it from the other.");
     yield* putThenGet(cluster, { key, writer: first, reader: second });
     yield* putThenGet(cluster, { key, writer: second, reader: first });
-    confirm(false, "No client got a wrong answer, so the two may have led in different terms. Compare their terms.");
+    confirm(false, "No client received an incorrect response, so the two leaders may have had different terms. Compare their " +
+      "terms in the logs.");
   },
 };
 
@@ -67,9 +69,9 @@ function* holdTwoCampaigns(cluster: Cluster, old: CourseAddress): Script<Electio
   const nextCandidate = (earlier?: CourseAddress) => () => followers.find((id) => id !== earlier && campaigns(id) > 0);
   const waiting = { polling: followers.slice(0, 2), pollAfterMs: TIMER_MS };
   const first = yield* cluster.until(nextCandidate(), waiting);
-  confirm(first, "No follower was seen to campaign.");
+  confirm(first, "No follower appeared to start an election.");
   const second = yield* cluster.until(nextCandidate(first), { ...waiting, pollAfterMs: REACTION_MS });
-  confirm(second, "No second follower was seen to campaign.");
+  confirm(second, "No second follower appeared to start an election.");
   const hasAskedAll = () => cluster.except(second).every((id) => firstOnLink.has(`${second}/${id}`));
   yield* cluster.until(hasAskedAll, { timeoutMs: ROUND_TRIP_MS });
   // A candidate that repeats the same request is still in the same term.
@@ -106,7 +108,7 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   cluster.stopIntercepting();
   if (hasWon(second)) return 2;
   requests.repeatFrom(second);
-  cluster.describe(`After the winner's first heartbeat, they got the request of ${second} again.`);
+  cluster.describe(`After the winner's first heartbeat, the voters received the vote request from ${second} again.`);
   const laterCampaigns = traffic.count("campaigns");
   yield* cluster.until(() => hasWon(second) || laterCampaigns(second) > 0, { timeoutMs: REACTION_MS });
   return hasWon(second) ? 2 : 1;

@@ -22,12 +22,12 @@ export const catchUp: Step = {
   name: "catch-up",
   summary: "a follower gets the entries that it missed",
   rule:
-    "A follower refuses an append unless it has the entry before the new ones. The leader then retries from an " +
-    "earlier index (§5.3).",
+    "A follower rejects AppendEntries unless its log contains the entry that precedes the new entries. The leader " +
+    "then retries from an earlier index (§5.3).",
   symptoms: ["wrong", "stuck", "exited"],
   advice:
-    "Send the index and the term of the preceding entry with each append, and check both on the follower. Keep a " +
-    "next index per follower. After a refusal, lower it, and send the entries from there.",
+    "Send prevLogIndex and prevLogTerm in each AppendEntries request, and check both on the follower. Keep a " +
+    "nextIndex for each follower. After a rejection, decrease nextIndex and resend the entries from there.",
   lesson: "log-repair",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
@@ -36,13 +36,13 @@ export const catchUp: Step = {
     cluster.connect(among);
     cluster.describe(`The followers ${lagging} and ${absent} were cut off.`);
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
-    cluster.describe("The others acknowledged five puts.");
+    cluster.describe("The other replicas acknowledged five puts.");
     const leader = yield* findLeader(cluster, among);
     // Keep the old leader as a voter. It has no entries from the next term, so it votes even for a log with a gap.
     const majority = cluster.except(leader, absent);
     cluster.connect(majority);
     cluster.describe(
-      `The leader ${leader} was cut off, and ${lagging} returned. Every majority now needed ${lagging}.`,
+      `The leader ${leader} was cut off, and ${lagging} was reconnected. Every majority now needed ${lagging}.`,
     );
     cluster.beginTest();
     yield* readAt(cluster, { replica: lagging, majority, puts });
@@ -53,25 +53,26 @@ export const lostMessages: Step = {
   name: "lost-messages",
   summary: "lost appends and replies are retried",
   rule:
-    "The leader retries an append until the follower has stored it (§5.3). A follower ignores entries that it " +
-    "already has (§5.5).",
+    "The leader retries AppendEntries until the follower has stored the entries (§5.3). A follower ignores entries " +
+    "that it already has (§5.5).",
   symptoms: ["wrong", "stuck"],
   advice:
-    "With each heartbeat, send a follower the entries that it hasn't confirmed. Store an entry at its index, so that " +
-    "a second copy changes nothing, and confirm that copy too.",
+    "With each heartbeat, resend the entries that the follower has not acknowledged. On the follower, store each " +
+    "entry at its index so that a duplicate changes nothing, and acknowledge duplicates too.",
   stricter:
-    "The grader's next put comes within a moment, and may bring the lost entry along. Here no other request follows.",
+    "The grader sends another put right away, which may cause the lost entry to be resent. This step sends no " +
+    "further request.",
   *run(cluster) {
     yield* startServing(cluster);
     cluster.beginTest();
     const retried = [yield* putThroughOutage(cluster, "appends"), yield* putThroughOutage(cluster, "replies")];
     cluster.intercept(() => (cluster.random.chance(0.15) ? "lose" : "pass"));
-    cluster.describe("A client began ten puts while 15 % of the messages were lost.");
+    cluster.describe("A client started sending ten puts while 15% of the messages were dropped.");
     const puts = yield* putSeveral(cluster, 10);
     cluster.stopIntercepting();
     const leader = yield* findLeader(cluster);
     cluster.kill(leader);
-    cluster.describe(`The losses ended, and the leader ${leader} was killed.`);
+    cluster.describe(`Message loss stopped, and the leader ${leader} was killed.`);
     yield* readAfterPut(cluster, [...retried.filter(isOk), ...puts]);
   },
 };
@@ -80,20 +81,21 @@ export const longCatchUp: Step = {
   name: "long-catch-up",
   summary: `a follower catches up on ${MANY_PUTS} entries`,
   rule:
-    "The leader brings a follower up to date, however far it lags. A refusal can say where the follower's log ends, " +
-    "so that the leader skips many entries at once (§5.3).",
+    "The leader brings a follower up to date, no matter how far behind it is. A rejection can include the " +
+    "follower's last index, so that the leader can skip back many entries at once (§5.3).",
   symptoms: ["stuck", "exited"],
   advice:
-    "Limit the entries per append: a datagram holds 65,507 bytes, and your receive buffer must, too. On macOS, a " +
-    "socket sends at most 9,216 bytes until you raise its send buffer (SO_SNDBUF). Let a refusal carry the " +
-    "follower's last index. Send the next append when the reply comes, not with the next heartbeat.",
+    "Limit the number of entries per AppendEntries request: a datagram holds at most 65,507 bytes, and your " +
+    "receive buffer must be that large. On macOS, a socket sends at most 9,216 bytes until you raise its send " +
+    "buffer (SO_SNDBUF). Include the follower's last index in each rejection. Send the next request as soon as the " +
+    "reply arrives, instead of waiting for the next heartbeat.",
   stricter: "The grader's runs have about 400 puts at most, and its partitions last a few seconds.",
   *run(cluster) {
     const [lagging] = (yield* startServing(cluster)).followers;
     const among = cluster.except(lagging);
     cluster.timeoutMs *= 2;
     cluster.cutOff(lagging);
-    cluster.describe(`${lagging} was cut off, and clients began ${MANY_PUTS} puts, several at a time.`);
+    cluster.describe(`${lagging} was cut off, and clients started sending ${MANY_PUTS} puts, several at a time.`);
     cluster.beginTest();
     const puts = yield* putMany(cluster, among);
     const leader = yield* findLeader(cluster, among);
@@ -101,7 +103,8 @@ export const longCatchUp: Step = {
     cluster.kill(leader, follower);
     cluster.heal();
     cluster.describe(
-      `The leader ${leader} and ${follower} were killed, and ${lagging} returned. Every majority now needed it.`,
+      `The leader ${leader} and ${follower} were killed, and ${lagging} was reconnected. Every majority now needed ` +
+      `${lagging}.`,
     );
     yield* readAfterPut(cluster, [...puts.slice(0, 1), ...puts.slice(-1)]);
   },
@@ -111,14 +114,15 @@ export const conflict: Step = {
   name: "conflict",
   summary: "a deposed leader's uncommitted entries are replaced",
   rule:
-    "If an entry has the index of a new one but another term, the follower deletes it and all that follow " +
-    "(§5.3, Figure 2).",
+    "If an existing entry has the same index as a new entry but a different term, the follower deletes the " +
+    "existing entry and all that follow it (§5.3, Figure 2).",
   symptoms: ["wrong", "stuck", "exited"],
   advice:
-    "On a follower, refuse an append if your preceding entry has another term. Compare each new entry's term with " +
-    "your entry at that index. At the first difference, cut your log there, and append the rest. Apply only " +
-    "committed entries, and take the leader's commit index only up to the entries that you have checked.",
-  stricter: "The grader notices a wrong log only if that replica happens to lead later.",
+    "On a follower, reject AppendEntries if the term of your entry at prevLogIndex differs from prevLogTerm. " +
+    "Otherwise, compare each new entry's term with your entry at the same index. At the first mismatch, truncate " +
+    "your log and append the remaining entries. Apply only committed entries, and never advance your commit index " +
+    "beyond the entries that you have checked.",
+  stricter: "The grader detects an incorrect log only if that replica happens to become the leader later.",
   lesson: "log-repair",
   *run(cluster) {
     const { leader: old, followers, key, otherKey } = yield* startServing(cluster);
@@ -137,14 +141,14 @@ export const conflict: Step = {
     cluster.beginTest();
     const hasEntries = countAppended(stranded) > 0;
     yield* readAt(cluster, { replica: old, majority: [old, ...others], puts });
-    confirm(hasEntries, `No message of ${old} was seen to carry a put while it was cut off.`);
+    confirm(hasEntries, `The tester could not find a put in any message from ${old} while it was cut off.`);
     const [get] = yield* read(cluster, [{ key: otherKey }]);
     const shown = stranded.find(({ request }) => request.value === get?.answer?.value);
     if (shown === undefined) return;
     // This is correct only if the put was proposed again, in which case the other replicas have it too.
     cluster.kill(old);
     cluster.heal();
-    cluster.describe(`${old} returned the value of a put from the time in which it was cut off. It was then killed.`);
+    cluster.describe(`${old} returned the value of a put that it received while it was cut off. It was then killed.`);
     yield* readAfterPut(cluster, [shown.request]);
   },
 };
@@ -175,11 +179,11 @@ function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Scrip
   });
   yield* awaitSent(cluster, tracked);
   const isLost = yield* cluster.until(() => silenced.size === sentTo.size, { timeoutMs: BATCH_MS });
-  confirm(isLost, "Not every follower replied to the append.");
+  confirm(isLost, "Not every follower replied to the AppendEntries request.");
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.stopIntercepting();
   cluster.describe(
-    `The leader ${leader} was sent a put, and the first ${lost} for it were lost. All later messages arrived.`,
+    `The leader ${leader} received a put, and the first ${lost} for it were lost. All later messages arrived.`,
   );
   yield* requireAnswer(cluster, request);
   return request;

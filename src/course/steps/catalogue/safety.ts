@@ -13,12 +13,12 @@ import { isOk } from "../step-client.ts";
 export const shorterLog: Step = {
   name: "shorter-log",
   summary: "a candidate that missed puts loses",
-  rule: "A voter refuses a candidate whose log is less up-to-date than its own (§5.4.1).",
+  rule: "A voter rejects a candidate whose log is less up-to-date than its own (§5.4.1).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Send the index and the term of the last entry with each vote request. If the last terms are equal, refuse a " +
-    "candidate whose log is shorter than yours. Adopt its higher term all the same, but don't reset your timer.",
-  stricter: "A lagging replica campaigns first only by chance in the configs.",
+    "Send lastLogIndex and lastLogTerm in each vote request. If the last terms are equal, reject a candidate whose " +
+    "log is shorter than yours. Still adopt the candidate's higher term, but don't reset your election timer.",
+  stricter: "In the test configs, a lagging replica is the first to start an election only by chance.",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
     const [lagging] = followers;
@@ -29,21 +29,22 @@ export const shorterLog: Step = {
     yield* settle(cluster, among);
     const leader = yield* findLeader(cluster, among);
     cluster.kill(leader);
-    cluster.describe(`The others acknowledged three puts. Then the leader ${leader} was killed.`);
+    cluster.describe(`The other replicas acknowledged three puts. Then the leader ${leader} was killed.`);
     yield* challenge(cluster, lagging, puts);
   },
 };
 
 export const olderLog: Step = {
   name: "older-log",
-  summary: "a longer log of an older term loses",
+  summary: "a longer log with an older last term loses",
   rule:
-    "Of two logs, the one whose last entry has the higher term is more up-to-date. The length decides only between " +
-    "equal terms (§5.4.1).",
+    "The log whose last entry has the higher term is more up-to-date. Length matters only if the last terms are " +
+    "equal (§5.4.1).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Before you vote, compare the terms of the two last entries, not the current terms. Then compare the lengths.",
-  stricter: "The grader's partitions seldom leave a longer log with the minority.",
+    "Before you vote, compare the terms of the last entries in both logs, not the current terms. Compare the log " +
+    "lengths only if those terms are equal.",
+  stricter: "The grader's partitions rarely leave a longer log with the minority.",
   lesson: "log-repair",
   *run(cluster) {
     const { client, traffic } = cluster;
@@ -55,7 +56,7 @@ export const olderLog: Step = {
     yield* cluster.until(() => traffic.latestLeader(majority), { timeoutMs: BATCH_MS });
     const acknowledged = yield* put(cluster, { key, among: majority });
     const leader = traffic.latestLeader(majority);
-    confirm(leader, "None of the other three was seen to lead.");
+    confirm(leader, "None of the other three appeared to become the leader.");
     cluster.kill(leader);
     cluster.describe(`The other three elected ${leader}, and acknowledged a put. Then ${leader} was killed.`);
     // Each election may have added an entry, and so may each request that was not rejected.
@@ -63,7 +64,7 @@ export const olderLog: Step = {
     const entriesMax = campaigns(...majority) + accepted.length;
     const entries = countAppended(stranded);
     yield* challenge(cluster, old, [acknowledged]);
-    const seen = `${old} was seen to send ${count(entries, "entry")} while it was cut off`;
+    const seen = `${old} appeared to send ${count(entries, "entry")} while it was cut off`;
     confirm(entries >= entriesMax, `${seen}, so its log may not have been the longer one.`);
   },
 };

@@ -32,7 +32,7 @@ function summaryOf(parsed: ParsedDatagram | undefined): string {
   return parsed?.kind === "answer" ? `${parsed.message.type} ${parsed.message.value}` : String(parsed?.kind);
 }
 
-test("init and requests have Maelstrom's form, with integers", () => {
+test("init and client requests are encoded in Maelstrom's format, with integer keys and values", () => {
   const { lines, requests, print } = nodes();
   assert.deepEqual(
     [...requests, lines.greeting("n1")].map((line) => JSON.parse(line)),
@@ -57,7 +57,7 @@ for (const [body, meaning] of [
   [{ type: "read_ok", in_reply_to: 2 }, /needs a "value"/],
   [{ type: "write_ok", in_reply_to: 3 }, /"in_reply_to" must be/],
 ] as const) {
-  test(`the answer ${JSON.stringify(body)}`, () => assert.match(nodes().answer(body), meaning));
+  test(`MaelstromLines parses the response ${JSON.stringify(body)}`, () => assert.match(nodes().answer(body), meaning));
 }
 
 for (const [line, reason] of [
@@ -69,11 +69,11 @@ for (const [line, reason] of [
   ['{"src":null,"dest":"n1","body":{}}', /"src" must be a string/],
   ['{"src":"n0","dst":"n1","body":{}}', /"dest" must be a string/],
   ['{"src":"n0","dest":"n1"}', /"body" must be an object/],
-  ['{"src":"n0","dest":"lin-kv","body":{}}', /have no services/],
-  ['{"src":"n0","dest":"c0","body":{"type":"init_ok"}}', /init needs the answer init_ok/],
-  ['{"src":"n0","dest":"c2","body":{"type":"write_ok","in_reply_to":1}}', /a request of c2/],
+  ['{"src":"n0","dest":"lin-kv","body":{}}', /don't provide Maelstrom's services/],
+  ['{"src":"n0","dest":"c0","body":{"type":"init_ok"}}', /the response to init must be init_ok/],
+  ['{"src":"n0","dest":"c2","body":{"type":"write_ok","in_reply_to":1}}', /a request from c2/],
 ] as const) {
-  test(`the line '${line}' breaks the protocol`, () => {
+  test(`MaelstromLines rejects the invalid line '${line}'`, () => {
     assert.match(summaryOf(nodes().lines.parse(line, "n0")?.parsed), reason);
   });
 }
@@ -88,7 +88,7 @@ test("a write may take effect after an indefinite error, but not after a definit
   assert.equal(last(error(0), { type: "write_ok", in_reply_to: 1 }), "undefined");
 });
 
-test("a proxied request keeps its client and its numbers, and the world sees its value", () => {
+test("a proxied request is relayed with its source and numbers intact, and its value is visible to steps", () => {
   const line = `{"src":"c1","dest":"n1","body":{"type":"write","value":${VALUE},"at":12345678901234567891}}`;
   const { parsed, relay } = nodes().lines.parse(line, "n0") ?? {};
   assert.equal(relay?.line, `{"id":3,${line.slice(1)}`);
@@ -96,13 +96,13 @@ test("a proxied request keeps its client and its numbers, and the world sees its
   assert.deepEqual([parsed.message.src, parsed.message["value"]], ["n0", String(VALUE)]);
 });
 
-test("the world sees a value in an entry that is a list of bytes", () => {
+test("the value of a write is found in a log entry that is encoded as a byte array", () => {
   const op = [...Buffer.from(`write ${VALUE}`)];
   const parsed = nodes().print("n0", "n1", { type: "append_entries", term: 1, entries: [{ op }] })?.parsed;
   assert.deepEqual(parsed?.kind === "peer" && parsed.message["entries"], [{ op: `write ${VALUE}` }]);
 });
 
-test("a node follows the last append of its term, until it shows a higher one", () => {
+test("a node's inferred leader is the sender of the last current append, until the node's term increases", () => {
   const { pass } = nodes();
   const named = () => pass("n2", "n0", { type: "read", key: 5 });
   assert.equal(pass("n1", "n2", { type: "request_vote", term: 2 }), "FFFF");
@@ -119,7 +119,7 @@ test("a node follows the last append of its term, until it shows a higher one", 
   assert.equal(named(), "FFFF");
 });
 
-test("unreadable messages raise a doubt, until an append is recognized", () => {
+test("unrecognized message types produce a warning until an AppendEntries request is recognized", () => {
   const { lines, pass } = nodes();
   pass("n0", "n1", { type: "request_vote", term: 1 });
   assert.equal(lines.doubt(), undefined);
@@ -142,7 +142,7 @@ for (const [body, meaning] of [
   [{ type: "forward", request: { type: "write" } }, "client undefined"],
   [{ n: 1 }, "unknown undefined"],
 ] as const) {
-  test(`${JSON.stringify(body)} is: ${meaning}`, () => {
+  test(`the peer message ${JSON.stringify(body)} is classified as ${meaning}`, () => {
     const { kind, term } = meaningOf(body, "n0");
     assert.equal(`${kind} ${term}`, meaning);
   });

@@ -123,15 +123,15 @@ export class MaelstromLines implements LineProtocol {
     if (dest === INIT.client) {
       if (type === "init_ok" && msgId === INIT.msgId)
         return { kind: "hello", message: { src: from, dst: BROADCAST, leader: NO_LEADER, type: "hello" } };
-      return incorrect(`init needs the answer init_ok, with ${INIT.msgId} as "in_reply_to": ${quoted(body)}`);
+      return incorrect(`the response to init must be init_ok, with ${INIT.msgId} as "in_reply_to": ${quoted(body)}`);
     }
     if (!this.#parties.clients.includes(dest)) {
-      const services = /-(?:kv|tso)$/.test(dest) ? ". The steps test your own Raft, and have no services" : "";
+      const services = /-(?:kv|tso)$/.test(dest) ? ". The steps test your own Raft, and don't provide Maelstrom's services" : "";
       return incorrect(`"dest" is ${quoted(dest)}, which is neither a node nor a client${services}`);
     }
     const sent = typeof msgId === "number" ? this.#byMid.get(String(msgId)) : undefined;
     if (sent?.request.src !== dest)
-      return incorrect(`"in_reply_to" must be the "msg_id" of a request of ${dest}: ${quoted(body)}`);
+      return incorrect(`"in_reply_to" must be the "msg_id" of a request from ${dest}: ${quoted(body)}`);
     return this.#parseAnswer(body, { sent, from });
   }
 
@@ -161,7 +161,7 @@ export class MaelstromLines implements LineProtocol {
     if (!isRead || request.type !== "put" || refusal?.type !== "fail" || !refusal.isDefinite) return undefined;
     return (
       `a read returned ${request.value}, although its write got the definite error ${refusal.code}. If a write may ` +
-      "still take effect, answer error 0 or 13, or not at all"
+      "still take effect, respond with error 0 or 13, or don't respond"
     );
   }
 

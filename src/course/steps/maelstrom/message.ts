@@ -43,7 +43,7 @@ export function parseAnswer(body: JsonObject, request: "read" | "write"): Answer
     if (request === "read" && code === KEY_DOES_NOT_EXIST) return { type: "ok", value: "" };
     return { type: "fail", code, isDefinite: DEFINITE_CODES.has(code) };
   }
-  if (type !== `${request}_ok`) return `a ${request} needs ${request}_ok or error as its answer: ${quoted(body)}`;
+  if (type !== `${request}_ok`) return `a ${request} needs ${request}_ok or error as its response: ${quoted(body)}`;
   if (request === "write") return { type: "ok" };
   if (value === undefined) return `read_ok needs a "value": ${quoted(body)}`;
   // Maelstrom's checker accepts null as the value of a key that was never written.

@@ -19,7 +19,8 @@ const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   hello: {
     name: "init",
     summary: "every node answers init, and keeps running",
-    rule: "A node's first input is init, which names it and all nodes. It answers with init_ok (Maelstrom's protocol).",
+    rule: "A node's first message is init, which contains its own ID and the IDs of all nodes. The node responds with " +
+      "init_ok (Maelstrom's protocol).",
     advice:
       'Read one JSON object per line from stdin, and keep the "node_id" and "node_ids" of init. Print one line with ' +
       'your id as "src", the sender as "dest", and a "body" that has the "type" init_ok and the request\'s "msg_id" ' +
@@ -34,16 +35,16 @@ const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   },
   "stable-leader": {
     advice:
-      "Reset the election timer at every message of the current leader, and stop it on the leader itself. Make the " +
-      "shortest election timeout at least twice the heartbeat interval. Time the heartbeats per follower: neither " +
-      "requests nor the retries to a dead follower may postpone the heartbeats to the others.",
+      "Reset the election timer on every message from the current leader, and stop the timer on the leader itself. " +
+      "Make the shortest election timeout at least twice the heartbeat interval. Schedule heartbeats separately " +
+      "for each follower, so that neither client requests nor retries to a dead follower delay them.",
   },
   redirect: { notApplicable: "A follower may proxy a request or answer error 11, and never names the leader." },
   store: {
     advice:
       'Keep a map from keys to values. On the leader, answer a write with write_ok, and a read with read_ok and the "value", ' +
       'or with error 20 if the key is missing. Copy the request\'s "msg_id" to "in_reply_to". A later write of a key ' +
-      "replaces the earlier value. An answer must not wait for the next request.",
+      "replaces the earlier value. Send each response without waiting for another request.",
   },
   "long-catch-up": { notApplicable: "Maelstrom limits neither the size of a message nor the time to catch up." },
   "held-requests": { notApplicable: "Maelstrom's clients time out, so a request may stay unanswered." },

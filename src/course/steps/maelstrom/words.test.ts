@@ -37,13 +37,13 @@ for (const [course, maelstrom] of [
     "A node exited; its last output: bad config. Cannot put.",
   ],
 ] as const) {
-  test(`in Maelstrom's words: ${maelstrom}`, () => {
+  test(`reword translates to Maelstrom's terminology: ${maelstrom}`, () => {
     assert.equal(reword(course), maelstrom);
     assert.equal(reword(maelstrom), maelstrom);
   });
 }
 
-test("no step has a word of the course: extend the glossary, or give the step its own text in protocol.ts", () => {
+test("Maelstrom step texts contain no course terminology (fix in the glossary or in protocol.ts)", () => {
   for (const { name, summary, rule, advice, stricter, notApplicable } of steps) {
     assert.equal(stricter, undefined);
     for (const text of notApplicable === undefined ? [name, summary, rule, advice] : [summary, notApplicable]) {
@@ -53,7 +53,7 @@ test("no step has a word of the course: extend the glossary, or give the step it
   }
 });
 
-test("no sentence in the steps' sources keeps a word of the course", () => {
+test("reword removes course terminology from every string in the steps' source files", () => {
   const ofSteps = STEPS.flatMap(({ summary, rule, advice, stricter }) => [summary, rule, advice, stricter]).join("\n");
   const cwd = path.dirname(import.meta.dirname);
   const sentences = globSync(SOURCES, { cwd })

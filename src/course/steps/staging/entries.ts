@@ -23,7 +23,7 @@ export function trackPut(cluster: Cluster, leader: CourseAddress, key?: string):
 /** Waits until the leader has sent the put's value to a follower. */
 export function* awaitSent(cluster: Cluster, { request, sentTo }: TrackedPut): Script {
   const isSent = yield* cluster.until(() => sentTo.size > 0, { timeoutMs: BATCH_MS });
-  confirm(isSent, `No message of ${request.to} was seen to carry the put.`);
+  confirm(isSent, `The tester could not find the put in any message from ${request.to}.`);
 }
 
 /** The options of `strandPuts`. */

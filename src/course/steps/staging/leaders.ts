@@ -119,7 +119,7 @@ export function* campaignFirst(
 export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Group): Script {
   const hasWon =
     (yield* campaignFirst(cluster, candidate, voters)) || (yield* campaignFirst(cluster, candidate, voters));
-  confirm(hasWon, `${candidate} campaigned before the others, but was not seen to lead.`);
+  confirm(hasWon, `${candidate} started an election before the other replicas, but did not appear to win it.`);
 }
 
 /**
@@ -135,5 +135,5 @@ export function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWo
   const campaigns = cluster.traffic.count("campaigns");
   const options = { polling: [candidate], pollAfterMs: TIMER_MS };
   const hasCampaigned = yield* cluster.until(() => campaigns(candidate) > 0 || hasWon(), options);
-  confirm(hasCampaigned, `${candidate} was not seen to campaign within ${durationText(cluster.timeoutMs)}.`);
+  confirm(hasCampaigned, `${candidate} did not appear to start an election within ${durationText(cluster.timeoutMs)}.`);
 }

@@ -28,7 +28,7 @@ export function* challenge(
   cluster.describe(`The others were then connected only to ${candidate}, so that only it could win an election.`);
   cluster.beginTest();
   const hasWon = yield* campaignFirst(cluster, candidate);
-  cluster.describe(`${candidate} campaigned, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
+  cluster.describe(`${candidate} started an election, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   cluster.heal();
   const gets = yield* readAfterPut(cluster, puts);
   confirm(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);

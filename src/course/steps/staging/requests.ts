@@ -46,8 +46,9 @@ export function* requireAnswer(cluster: Cluster, request: Request): Script {
   const isReplaced = () => isDeposed() || (cluster.traffic.latestLeader(cluster.running) ?? leader) !== leader;
   yield* cluster.until(() => request.answer ?? isReplaced());
   if (request.answer !== undefined) return;
-  confirm(!isReplaced(), `${leader} lost its leadership meanwhile.`);
-  stuck(`The ${type} got no answer within ${durationText(cluster.timeoutMs)}, in which no other request was sent.`);
+  confirm(!isReplaced(), `${leader} lost leadership during the step.`);
+  stuck(`The ${type} received no response within ${durationText(cluster.timeoutMs)}. No other request was sent in that ` +
+    "time.");
 }
 
 /** Whether every request has a response whose `leader` field is this leader. */
@@ -57,7 +58,7 @@ export function areServedBy(leader: CourseAddress, requests: readonly Request[])
 
 /** Describes the response to a request, such as "a redirect to 0002" or "no response". */
 export function answerText({ answer }: Request): string {
-  if (answer === undefined) return "no answer";
+  if (answer === undefined) return "no response";
   return answer.type === "redirect" ? `a redirect to ${answer.leader}` : `"${answer.type}"`;
 }
 

@@ -41,8 +41,9 @@ export function busyMachineOf(recording: Recording): BusyMachine | undefined {
   if (stalledMs < LONG_STALLS_MS && totalMs < Math.max(STARTUP_MS, STEADY_SHARE * endedAt)) return undefined;
   const text = [
     `The machine was busy: the runner was held up for ${durationText(totalMs)} of ${durationText(endedAt)}, and for up to ${durationText(longestMs)} at a time.`,
-    "Load can cause elections, slow answers and messages before a hello. The report gives no advice on problems that the load can explain.",
-    "Repeat it with less load, or run “keelson course steps”. Parallel runs and replicas that poll in a loop add load.",
+    "Load can cause extra elections, slow responses, and messages that arrive before a replica's hello. The report " +
+    "gives no advice on problems that the load can explain.",
+    "Repeat the run with less load, or run “keelson course steps”. Parallel runs and replicas that busy-wait add load.",
   ].join("\n");
   return { totalMs, longestMs, text };
 }

@@ -24,7 +24,7 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
     if (campaign === undefined || campaign.event > event) continue;
     const voters = possibleVoters(recording, campaign, event);
     if (voters.length >= majoritySize(length)) continue;
-    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(from)}, when only ${listText(voters)} can have voted for it.`;
+    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(from)}, when only ${listText(voters)} could have voted for it.`;
     const last = { event, name: "No majority", text, isBroken: true };
     return {
       kind: "election-quorum",
@@ -77,9 +77,10 @@ export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding 
     return {
       kind: "double-vote",
       title: `Term ${first.term} had two leaders`,
-      proof: `Both had asked for votes in it. ${first.leader} sent appends from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
+      proof: `Both had requested votes in that term. ${first.leader} started sending AppendEntries at ` +
+        `${seconds(first.from)}, and ${second.leader} at ${seconds(second.from)}.`,
       steps: [leadershipMoment(first), { ...leadershipMoment(second), isBroken: true }],
-      evidence: "Each needed a majority, and two majorities share a replica.",
+      evidence: "Each leader needed a majority, and any two majorities have a replica in common.",
       candidates: ["election-quorum"],
     };
   }
@@ -147,10 +148,11 @@ function ledWithoutElection(
   if (term === undefined || before?.term === undefined || term <= before.term) return undefined;
   const lastCampaign = campaigns.findLast((each) => each.from === leader && each.event < event);
   if (lastCampaign === undefined || lastCampaign !== before.campaign) return undefined;
-  const text = `${leader} sent appends in term ${term} from ${seconds(leadership.from)} on, without asking for votes in it.`;
+  const text = `${leader} started sending AppendEntries in term ${term} at ${seconds(leadership.from)}, without requesting ` +
+    "votes in that term.";
   return {
     kind: "no-step-down",
-    title: `${leader} sent appends in a term for which it was not elected`,
+    title: `${leader} sent AppendEntries in a term for which it was not elected`,
     proof: `${text} It had been the leader of term ${before.term}.`,
     steps: [leadershipMoment(before), { event, name: "Still leading", text, isBroken: true }],
     explains: ({ last }) => last.event > event && last.at <= end,
@@ -172,8 +174,8 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
   if (higher === undefined || last === undefined) return undefined;
   const informedAt = vote?.at ?? higher.arrivedAt;
   if (last.at - informedAt < BACKLOG_MS) return undefined;
-  const heard = `A message of term ${higher.term} from ${higher.from} reached ${leader} at ${seconds(higher.arrivedAt)}${vote ? ", and it granted its vote" : ""}.`;
-  const text = `${leader} still sent appends${inTerm(last)} at ${seconds(last.at)}.`;
+  const heard = `A message with term ${higher.term} from ${higher.from} reached ${leader} at ${seconds(higher.arrivedAt)}${vote ? ", and it granted its vote" : ""}.`;
+  const text = `${leader} still sent AppendEntries${inTerm(last)} at ${seconds(last.at)}.`;
   return {
     kind: "no-step-down",
     title: `${leader} kept leading after a higher term had reached it`,
@@ -182,7 +184,7 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
       { event: higher.arrived, name: "Higher term", text: heard, isBroken: true },
       { event: last.event, name: "Still leading", text },
     ],
-    ...(!vote && { evidence: "Only a long queue of unread messages would explain that otherwise." }),
+    ...(!vote && { evidence: "The only other explanation is a long backlog of unread messages." }),
     explains: ({ last: attempt }) => attempt.to === leader && attempt.event > event && attempt.at <= end,
     replicas: [leader, higher.from],
   };
@@ -207,7 +209,7 @@ export function outdatedLeader(
       .peersBetween(campaign.event, event)
       .filter(({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader);
     const vote = votes.find(({ from }) => holders.includes(from));
-    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(leadership.from)}. No append that it could accept had brought it that put.`;
+    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(leadership.from)}. It had not received that put in any valid AppendEntries request.`;
     const voted = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
     return {
       kind: "vote-without-log-check",
@@ -219,7 +221,7 @@ export function outdatedLeader(
         vote && { event: vote.event, name: "Vote", text: voted ?? "" },
         { event, name: "New leader", text, isBroken: true },
       ],
-      evidence: voted ?? "A majority can have confirmed the put, and every election needs a vote from that majority.",
+      evidence: voted ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
       candidates: ["commit-quorum", "election-quorum"],
     };
   }

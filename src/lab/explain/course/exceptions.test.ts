@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Exceptions } from "./exceptions.ts";
 
 const PRINTED = {
-  "Python, innermost place last": [
+  "Python, innermost frame last": [
     `Traceback (most recent call last):
   File "/home/x/kv.py", line 12, in <module>
     run()
@@ -14,7 +14,7 @@ const PRINTED = {
 KeyError: 'K'`,
     "KeyError: 'K' (kv.py, line 93, in on_append)",
   ],
-  "Python, before the program begins": [
+  "Python, syntax error": [
     `  File "/home/x/kv.py", line 20
     self.commit = = 0
                   ^
@@ -33,7 +33,7 @@ TypeError: no entry
 Node.js v24.21.0`,
     "TypeError: no entry (kv.js, line 12, in put)",
   ],
-  "Node, without a frame of the program": [
+  "Node, without an application frame": [
     `Error: send EMSGSIZE 127.0.0.1:52902
     at doSend (node:dgram:727:16)
 
@@ -62,7 +62,7 @@ main.main()
 exit status 2`,
     "panic: runtime error: index out of range [3] with length 3 (kv.go, line 12)",
   ],
-  "Go, stopped by its runtime": [
+  "Go, fatal runtime error": [
     `fatal error: all goroutines are asleep - deadlock!
 
 goroutine 1 [chan send]:
@@ -79,7 +79,7 @@ stack backtrace:`,
 } as const;
 
 for (const [name, [printed, expected]] of Object.entries(PRINTED)) {
-  test(name, () => {
+  test(`an exception and its location are parsed from stderr: ${name}`, () => {
     const exceptions = new Exceptions();
     const line = { type: "replica-output", at: 5, replica: "0001", stream: "stderr" } as const;
     for (const text of ["started", ...printed.split("\n"), "  at the end: 12"]) exceptions.observe({ ...line, text });

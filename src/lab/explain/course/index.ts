@@ -171,8 +171,8 @@ function withoutBlame({ kind, ...facts }: RuleFinding): RuleFinding {
 
 function unexplained(recording: Recording): RuleFinding {
   const { peers, operations } = recording;
-  const proof = `It has ${count(operations.all.length, "request")} and ${count(peers.length, "message")} between replicas.`;
+  const proof = `The trace has ${count(operations.all.length, "request")} and ${count(peers.length, "message")} between replicas.`;
   const [first] = operations.all;
   const steps = [{ event: first?.event ?? 1, name: "Start", text: first ? "The requests begin." : "The run begins." }];
-  return { kind: "unknown", title: "No rule of the diagnosis explains this run", proof, steps };
+  return { kind: "unknown", title: "The cause of this failure could not be determined", proof, steps };
 }

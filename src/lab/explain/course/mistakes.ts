@@ -15,32 +15,35 @@ export const MISTAKES = {
   "vote-without-log-check": {
     mistake: "voters don't compare the candidate's log with their own",
     step: "shorter-log older-log",
-    check: "print both last terms and last indexes at every vote",
+    check: "print the last log term and index of both the voter and the candidate at every vote",
     advice:
-      "Vote only for a candidate whose last entry has a higher term, or the same term and at least your last index (§5.4.1).",
+      "Vote only for a candidate whose last entry has a higher term than yours, or the same term and an index at " +
+      "least as high (§5.4.1).",
   },
   "double-vote": {
     mistake: "a replica votes more than once in a term",
     step: "one-vote",
     check: "print the term and the candidate at every vote",
-    advice: "Remember the vote, a candidate's own too, and clear it only when the term grows (§5.2).",
+    advice: "Remember the vote in votedFor, including a candidate's vote for itself, and clear it only when the term " +
+      "increases (§5.2).",
   },
   "election-quorum": {
-    mistake: "a candidate leads with the votes of a minority",
+    mistake: "a candidate becomes the leader with votes from only a minority",
     step: "minority-loses late-vote",
     check: "print the voters when a candidate wins",
-    advice: "Lead only with granted votes of this term from a majority of all replicas, each counted once (§5.2).",
+    advice: "Become the leader only after a majority of all replicas has granted a vote in the current term, and count " +
+      "each voter once (§5.2).",
   },
   "commit-quorum": {
     mistake: "the leader commits an entry that only a minority has confirmed",
     step: "minority-waits late-reply",
     check: "print every match index when the commit index advances",
-    advice: "Commit an entry only when a majority of all replicas has confirmed that very entry (§5.3).",
+    advice: "Commit an entry only when a majority of all replicas has acknowledged that specific entry (§5.3).",
   },
   "answer-before-commit": {
     mistake: "the leader answers a put before it is committed",
     step: "minority-waits",
-    check: "print the entry's index and the commit index at every ok",
+    check: "print the entry's index and the commit index whenever you acknowledge a put",
     advice: "Answer a put once it is committed and applied (§5.3).",
   },
   "apply-before-commit": {
@@ -54,52 +57,54 @@ export const MISTAKES = {
     step: "survive",
     check: "print the commit index and the size of the store on a follower: both must grow",
     advice:
-      "On every replica, advance the commit index with the leader's and apply each committed entry in order (§5.3).",
+      "On every replica, advance the commit index to follow leaderCommit, and apply each committed entry in order " +
+      "(§5.3).",
   },
   "read-before-commit-in-term": {
     mistake: "a new leader answers gets before it has committed an entry of its own term",
     step: "read-new-leader",
-    check: "print the commit index and the last index at that get: they differ",
-    advice: "Append an empty entry after winning an election, and hold gets until it is committed and applied (§8).",
+    check: "print the commit index and the last log index at that get, and see whether they differ",
+    advice: "Append a no-op entry after winning an election, and delay gets until it is committed and applied (§8).",
   },
   "read-at-follower": {
-    mistake: "a replica that does not lead answers gets from its own store",
+    mistake: "a replica that is not the leader answers gets from its own store",
     step: "read-old-leader",
     check: "print the role at every get",
     advice: "Answer gets only on the leader; redirect them elsewhere (§8).",
   },
   "read-at-deposed-leader": {
-    mistake: "a leader answers gets without checking that it still leads",
+    mistake: "a leader answers gets without checking that it is still the leader",
     step: "read-old-leader",
     check: "cut the leader off: it must stop answering gets",
-    advice: "Before answering a get, hear from a majority in the current term (§8).",
+    advice: "Before responding to a get, confirm your leadership with a majority in the current term (§8).",
   },
   "wrong-store": {
-    mistake: "the store does not hold what the committed puts wrote",
+    mistake: "the key-value store does not match the committed puts",
     step: "store",
     check: "print each entry as it is applied, and the key and value of each get",
-    advice: "Apply every committed entry once, in log order, and read the key that the get names (§5.3).",
+    advice: "Apply every committed entry once, in log order, and return the value of the requested key (§5.3).",
   },
   "unacknowledged-put": {
     mistake: "a leader applies a put of an earlier term, and does not acknowledge it",
-    check: "print the MID of each entry that a leader applies, and of each ok",
+    check: "print the MID of each entry that a leader applies, and of each ok response",
     advice: "Keep the client and the MID in each entry, and acknowledge every put that you apply as the leader.",
   },
   "answers-out-of-order": {
-    mistake: "puts are acknowledged in another order than they are applied",
-    check: "print the entry's index at every ok: it must grow",
+    mistake: "puts are acknowledged in a different order than they are applied",
+    check: "print the entry's index whenever you acknowledge a put: it must increase",
     advice: "Acknowledge puts in log order: the course expects the value that was acknowledged last.",
   },
   "state-lost-in-restart": {
-    mistake: "a replica forgets its term, vote or log in a restart",
+    mistake: "a replica forgets its term, vote or log when it restarts",
     check: "print the term, the vote and the last index at startup",
     advice: "Write term, vote and log to KEELSON_STATE_DIR before answering, and load them at startup (Figure 2).",
   },
   "timer-not-reset": {
-    mistake: "appends don't reset the election timer",
+    mistake: "AppendEntries requests don't reset the election timer",
     step: "stable-leader",
-    check: "when an election starts, print the time since the last append: it is less than the timeout",
-    advice: "Reset the election timer at every append or heartbeat of the current leader (§5.2).",
+    check: "print the time since the last AppendEntries when an election starts, and see whether it is less than the " +
+      "timeout",
+    advice: "Reset the election timer on every AppendEntries request or heartbeat from the current leader (§5.2).",
   },
   "timeout-too-short": {
     mistake: "the election timeout is too short for the interval between the leader's messages",
@@ -111,39 +116,42 @@ export const MISTAKES = {
     mistake: "replicas use the same election timeout, or nearly so",
     step: "re-elect",
     check: "print each election timeout: they must differ",
-    advice: "Draw a new random timeout for each election, from a range much wider than a round trip (§5.2).",
+    advice: "Choose a new random timeout for each election, from a range much wider than a round trip (§5.2).",
   },
   "no-heartbeats": {
     mistake: "an idle leader sends no heartbeats",
     step: "heartbeat",
     check: "print each heartbeat, and check that waiting for a datagram has a timeout",
-    advice: "Send every follower an append several times per election timeout, even without new entries (§5.2).",
+    advice: "Send AppendEntries to every follower several times per election timeout, even without new entries (§5.2).",
   },
   "blocking-receive": {
     mistake: "the replica waits for a datagram without a timeout, so its timers fire only when a message arrives",
     step: "heartbeat",
-    check: "print the time in each round of the main loop while no client sends",
-    advice: "Wait for a datagram only until the next timer is due, as with a timeout for select (§5.2).",
+    check: "print the time in each iteration of the main loop while no client sends requests",
+    advice: "Wait for a datagram only until the next timer is due, for example by passing a timeout to select (§5.2).",
   },
   "no-election": {
     mistake: "the election timer does not fire, or fires too late",
     step: "re-elect",
-    check: "print each timeout: waiting for a datagram must not block it, and a refused vote must not postpone it",
+    check: "print each election timeout: the timer must fire even if no datagram arrives, and rejecting a vote request " +
+      "must not reset it",
     advice:
-      "Start an election when no leader was heard for an election timeout, and another if it has no winner (§5.2).",
+      "Start an election if you hear from no leader within the election timeout, and start another if that " +
+      "election has no winner (§5.2).",
   },
   "votes-not-counted": {
     mistake: "the candidate does not recognize the votes, or waits for more than a majority",
     step: "re-elect",
     check: "print each vote that the candidate counts, and the number that it needs",
     advice:
-      "Handle the type that voters send, and lead as soon as a majority has voted, the candidate included (§5.2).",
+      "Handle the message type of vote replies, and become the leader as soon as a majority has voted, including " +
+      "the candidate (§5.2).",
   },
   "votes-withheld": {
     mistake: "voters withhold votes that they should grant",
     step: "re-elect",
-    check: "print the reason for each refusal",
-    advice: "Clear the vote when the term grows, and grant it to the first candidate whose log is up-to-date (§5.2).",
+    check: "print the reason whenever you reject a vote request",
+    advice: "Clear votedFor when the term increases, and vote for the first candidate whose log is up-to-date (§5.2).",
   },
   "no-step-down": {
     mistake: "a leader does not step down when it sees a higher term",
@@ -152,17 +160,18 @@ export const MISTAKES = {
     advice: "On any message with a higher term, adopt that term and become a follower (§5.1).",
   },
   "stale-term-accepted": {
-    mistake: "a replica accepts messages of an older term",
+    mistake: "a replica accepts messages from an older term",
     step: "step-down",
-    check: "print both terms at every append",
+    check: "print the message's term and your own term for every AppendEntries request",
     advice: "Reject every message whose term is lower than the current one (§5.1).",
   },
   "no-backtracking": {
     mistake: "the leader repairs a follower's log too slowly, or not at all",
     step: "catch-up long-catch-up",
-    check: "print the follower's next index at every refusal: it must fall quickly",
+    check: "print the follower's nextIndex after every rejection: it must decrease quickly",
     advice:
-      "After a refusal, lower the follower's next index, and immediately send the entries from there, many in one append (§5.3).",
+      "After a rejection, decrease the follower's nextIndex, and immediately resend the entries from there in " +
+      "batches (§5.3).",
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
@@ -173,54 +182,58 @@ export const MISTAKES = {
   "no-retransmission": {
     mistake: "the leader sends each entry only once",
     step: "lost-messages",
-    check: "print the entries of each append to a follower that missed one",
+    check: "print the entries in each AppendEntries request to a follower that missed an entry",
     advice: "Send entries again until the follower confirms them (§5.3).",
   },
   "commit-stalled": {
-    mistake: "the leader does not commit or answer what a majority has confirmed",
+    mistake: "the leader does not commit or respond to puts that a majority has acknowledged",
     step: "majority-suffices",
-    check: "print every match index and the commit index at each confirmation",
+    check: "print every matchIndex and the commit index after each AppendEntries reply",
     advice:
-      "Commit as soon as a majority has an entry of the current term, the leader included, and answer its put (§5.3).",
+      "Commit an entry from the current term as soon as a majority has it, including the leader, and then respond " +
+      "to the client (§5.3).",
   },
   "no-replication": {
     mistake: "the leader does not send puts to the other replicas",
     step: "survive",
-    check: "print the entries of each append",
+    check: "print the entries in each AppendEntries request",
     advice:
-      "Send every put to the other replicas, and check that its key and value survive the encoding as JSON (§5.3).",
+      "Send every put to the other replicas, and check that its key and value are included in the JSON message (§5.3).",
   },
   "oversized-datagram": {
-    mistake: "a message outgrows a datagram or the receiver's buffer",
+    mistake: "a message is too large for a datagram or the receiver's buffer",
     step: "long-catch-up",
     check: "print the size of each message",
     advice:
-      "Limit the entries per append, and receive with a buffer of 65,535 bytes. By default, macOS sends at most 9,216.",
+      "Limit the entries per append, and use a receive buffer of 65,535 bytes. By default, macOS sends at most " +
+      "9,216 bytes per datagram.",
   },
   "wrong-redirect": {
     mistake: "redirects don't name the leader",
     step: "redirect",
     check: "print the leader field of each redirect",
     advice:
-      "Serve requests on the leader. Elsewhere, put its id into the leader field of a redirect. Hold requests while no leader is known.",
+      "Serve requests on the leader. On other replicas, send a redirect with the leader's ID in the leader field. " +
+      "Queue requests while no leader is known.",
   },
   "requests-dropped": {
     mistake: "a replica never answers requests that it cannot serve",
     step: "held-requests",
     check: "print the pending requests whenever the leader changes",
     advice:
-      "Step down when no majority has answered for an election timeout. Hold each request, and answer or redirect it once a leader is known: clients never retry by themselves.",
+      "Step down if no majority has responded within an election timeout. Queue each request, and serve or " +
+      "redirect it once a leader is known, because clients never retry an unanswered request.",
   },
   "fail-answers": {
-    mistake: 'a replica answers "fail" while it knows no leader',
+    mistake: 'a replica answers "fail" while no leader is known',
     step: "no-leader",
-    check: 'print the leader at every "fail"',
+    check: 'print the current leader whenever you respond with "fail"',
     advice: "Hold requests while no leader is known, and serve or redirect them once there is one.",
   },
   "too-many-messages": {
     mistake: "the replicas send more messages than the config allows",
     check: "count the messages by type with keelson trace stats",
-    advice: "Send heartbeats less often, and several entries in one append.",
+    advice: "Send heartbeats less often, and batch several entries into one AppendEntries request.",
   },
 } as const satisfies Record<string, Mistake>;
 

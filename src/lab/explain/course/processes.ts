@@ -60,8 +60,8 @@ export function oversizedMessages(recording: Recording): StallFinding | undefine
   const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
   const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
   const [title, evidence] = [
-    `${printed.replica} reported a long message`,
-    "A socket refuses a datagram in such words.",
+    `${printed.replica} reported an oversized message`,
+    "Sockets report this error when a datagram is too large.",
   ];
   return {
     kind: "oversized-datagram",
@@ -92,7 +92,7 @@ export function silentReplica(recording: Recording): StallFinding | undefined {
     const text = `${replica} sent nothing after ${last ? seconds(at) : "its hello"}, although ${ignored.length} messages reached it.`;
     return {
       kind: "silent-replica",
-      title: `${replica} kept running, but fell silent`,
+      title: `${replica} kept running, but stopped sending messages`,
       proof: exception ? `${text} It had printed ${describe(exception)}.` : text,
       steps: [{ event: Math.max(last, 1), name: "Last message", text, isBroken: true }],
       explains: ({ last: attempt }) => attempt.to === replica && attempt.at >= at,

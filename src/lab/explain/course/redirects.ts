@@ -23,7 +23,7 @@ export function wrongRedirects(recording: Recording): StallFinding | undefined {
   const isToItself = leader === from;
   const text = isToItself
     ? `${from} answered a client at ${seconds(at)} with a redirect to ${from}.`
-    : `${from} redirected a client to ${leader} at ${seconds(at)}, although it was receiving the appends of ${settledLeader(recording, first)}.`;
+    : `${from} redirected a client to ${leader} at ${seconds(at)}, although it was receiving AppendEntries from ${settledLeader(recording, first)}.`;
   const isEndless = all.some(({ attempts }) => attempts.length === ATTEMPTS_MAX);
   const misleading = new Set(wrong);
   return {

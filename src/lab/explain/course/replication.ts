@@ -57,16 +57,17 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
   const { from, at, event } = put.ok;
   const others = possibleConfirmers(recording, put, put.ok).filter((id) => id !== from);
   const who = others.length === 0 ? "no other replica" : `only ${listText(others)}`;
-  const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} can have confirmed it.`;
+  const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} could have confirmed it.`;
   const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
   const isUnasked = alone * 3 > puts.length;
   return {
     kind: isUnasked ? "answer-before-commit" : "commit-quorum",
     title: `${from} acknowledged a put before a majority had confirmed it`,
-    proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, the leader's included.`,
+    proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, including the leader's.`,
     steps: [partitionMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
-      evidence: `Another replica can have confirmed ${puts.length - alone} of the puts, so the leader seems to wait for some.`,
+      evidence: `At least one follower may have confirmed ${puts.length - alone} of the puts, so the leader seems to wait ` +
+        "for confirmations, but for too few.",
       candidates: ["answer-before-commit"],
     }),
   };
@@ -95,7 +96,7 @@ export function noReplication(recording: Recording): RuleFinding | undefined {
     proof: `The replicas acknowledged ${count(puts.length, "put")}, and sent each other ${count(peers.length, "message")}.${example ? ` ${text}` : ""}`,
     steps: [putMoment(put), example && { event: example.event, name: "No value", text, isBroken: true }],
     ...(unreadable > 0 && {
-      evidence: `The trace has ${count(unreadable, "encoded or abridged message")}, but none within a second of that put.`,
+      evidence: `The trace has ${count(unreadable, "encoded or truncated message")}, but none within a second of that put.`,
     }),
   };
 }

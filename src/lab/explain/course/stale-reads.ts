@@ -40,7 +40,7 @@ export function staleReason(
 ): Reason {
   const { from: replica } = get.ok;
   if (allLeaderships.length > 0 && isFollowerRead(recording, get)) {
-    const proof = `${replica} was not acting as the leader, and asked no other replica during the get.`;
+    const proof = `${replica} was not acting as the leader, and contacted no other replica during the get.`;
     return { kind: "read-at-follower", proof, steps: [] };
   }
   return (
@@ -88,9 +88,9 @@ function leadershipReason(recording: Recording, allLeaderships: readonly Leaders
   }
   return {
     kind: "wrong-store",
-    proof: `${replica} led${inTerm(reader)} at both times.`,
+    proof: `${replica} led${inTerm(reader)} during both the put and the get.`,
     steps: [],
-    evidence: "It acknowledged the put itself.",
+    evidence: "The same replica acknowledged the put.",
     candidates: ["answer-before-commit"],
   };
 }
@@ -131,7 +131,7 @@ function deposedLeaderReason(
     kind,
     proof,
     steps,
-    evidence: "A leader that asks a majority learns that it was replaced.",
+    evidence: "If the leader had checked with a majority, it would have learned that it was deposed.",
     candidates: ["no-step-down"],
   };
 }
@@ -156,11 +156,11 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
   // Appends that follow the acknowledgement announce the commit. Some followers ignore it in heartbeats.
   const later = received.filter(({ event }) => event > put.ok.event);
   const withEntries = later.filter((one) => one.isOpaque || one.puts.some(({ event }) => event > put.ok.event));
-  const news = `${leader} had received ${later.length} appends since the acknowledgement.`;
+  const news = `${leader} had received ${later.length} AppendEntries requests since the acknowledgement.`;
   const mayBeUnaware =
     withEntries.length < APPENDS_TO_LEARN_COMMIT.withEntries && later.length < APPENDS_TO_LEARN_COMMIT.any;
   if (!hasCommitted && mayBeUnaware) {
-    const evidence = `A follower learns of a commit from later appends, and ${news}`;
+    const evidence = `A follower learns of a commit from the leader's later messages, and ${news}`;
     return { ...facts, kind: "read-before-commit-in-term", evidence, candidates: ["entries-not-applied"] };
   }
   const isRefused = before.some(({ from, isYes, kind }) => from === leader && kind === "append" && isYes === false);

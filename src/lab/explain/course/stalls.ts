@@ -61,7 +61,7 @@ export function rankStalls(recording: Recording, rules: readonly StallFinding[])
   const unclaimed = unanswered.filter((request) => !rules.some(({ explains }) => explains(request)));
   const claimed = rules.map((rule) => {
     const requests = unanswered.filter(rule.explains);
-    const share = `This concerns ${requests.length} of ${count(unanswered.length, "unanswered request")}.`;
+    const share = `This accounts for ${requests.length} of ${count(unanswered.length, "unanswered request")}.`;
     return { ...rule, proof: `${rule.proof} ${share}`, requests };
   });
   return mostCostly(recording, [...claimed, ...byCircumstance(recording, unclaimed, unanswered.length)]);

@@ -142,7 +142,7 @@ function earlyAnswerEvidence(recording: Recording): Evidence | undefined {
   if (finding === undefined) return undefined;
   const early = answered(recording, "put").map((put) => isUnconfirmed(recording, put, put.ok));
   const isOnlyFirst = early.length > 1 && early.lastIndexOf(true) === 0;
-  const hint = isOnlyFirst ? " It was the first put, so check the match indexes with which a leader begins." : "";
+  const hint = isOnlyFirst ? " It was the first put, so check how a new leader initializes matchIndex." : "";
   return { text: evidenceOf(finding).text + hint, fitting: EARLY_ANSWER, refuted: [], isCertain: true };
 }
 
@@ -180,10 +180,10 @@ function receiptOfMissedPut(
   // Ignore rejections sent to other leaders, which may be due to a stale term.
   const refusal = replies.findLast(({ isYes, to }) => isYes === false && to === receipt?.to);
   if (receipt === undefined || (refusal?.event ?? 0) > receipt.event) return undefined;
-  const confirmed = `confirmed an append with the put ${markOf(put)} at ${seconds(receipt.at)}`;
+  const confirmed = `confirmed an AppendEntries request with the put ${markOf(put)} at ${seconds(receipt.at)}`;
   if (refusal === undefined) return { text: `${reader} had ${confirmed}.`, refuted: ["vote-without-log-check"] };
   return {
-    text: `${reader} had refused an append at ${seconds(refusal.at)}, and then ${confirmed}.`,
+    text: `${reader} had rejected an AppendEntries request at ${seconds(refusal.at)}, and then ${confirmed}.`,
     refuted: ["vote-without-log-check", "no-backtracking"],
   };
 }

@@ -53,13 +53,13 @@ export function needlessElections(
     canLoadExplain(recording, { from: each.last.arrivedAt, to: each.campaign.at }),
   );
   const { campaign, last, silenceMs } = typical;
-  const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${durationText(silenceMs)} after an append of ${last.from} had reached it.`;
+  const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${durationText(silenceMs)} after it received AppendEntries from ${last.from}.`;
   return {
     kind: "unknown",
     title: `Followers started ${needless.length} elections while their leader was running`,
-    proof: `No lost append explains them. A typical case: ${text}`,
+    proof: `Message loss does not explain these elections. A typical case: ${text}`,
     steps: [
-      { event: last.arrived, name: "Append", text: `An append of the leader ${last.from} reached ${campaign.from}.` },
+      { event: last.arrived, name: "Append", text: `${campaign.from} received AppendEntries from the leader ${last.from}.` },
       { event: campaign.event, name: "Election", text, isBroken: true },
     ],
     replicas: [campaign.from, last.from],
@@ -113,9 +113,10 @@ export function blockingReceive(recording: Recording): RuleFinding | undefined {
   return {
     kind: "blocking-receive",
     title: "The replicas sent messages only after receiving one",
-    proof: `${text} After the first second, each message between them left within ${durationText(SHORT_MS)} of one that its sender received.`,
+    proof: `${text} After the first second, every message between replicas was sent within ${durationText(SHORT_MS)} ` +
+      "after its sender received a message.",
     steps: [{ event: woken.event, name: "Woken", text, isBroken: true }],
-    evidence: "Heartbeats and elections are also due while nothing arrives.",
+    evidence: "Heartbeat and election timers must fire even if no message arrives.",
   };
 }
 
@@ -148,8 +149,8 @@ function isWithin({ from, to }: Period, { at }: { readonly at: number }): boolea
 }
 
 function leaderless(recording: Recording, period: Period): RuleFinding {
-  const title = `The majority's messages show no lasting leader from ${seconds(period.from)} to ${seconds(period.to)}`;
-  const proof = "Its replicas were running and connected.";
+  const title = `The messages show no stable leader from ${seconds(period.from)} to ${seconds(period.to)}`;
+  const proof = "A majority of the replicas was running and connected.";
   const campaigns = campaignsOf(recording).filter(
     (each) => each.term !== undefined && isWithin(period, each) && hasMajority(recording, each.from, each.at),
   );
@@ -225,12 +226,12 @@ function failedCampaigns(
     won.length * 2 >= terms.length &&
     recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
   if (closeMs.length * 2 >= terms.length && !isGranted) {
-    const proof = `${found.proof} In ${closeMs.length} of ${count(terms.length, "term")}, two or more candidates asked within ${durationText(Math.floor(Math.max(...closeMs)) + 1)} of each other, which can split the vote.`;
+    const proof = `${found.proof} In ${closeMs.length} of ${count(terms.length, "term")}, two or more candidates requested votes within ${durationText(Math.floor(Math.max(...closeMs)) + 1)} of each other, which can split the vote.`;
     const evidence = "Random timeouts from a wide range rarely expire together.";
     return { ...found, proof, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }
   if (isWon) {
-    const evidence = `In ${won.length} elections, the answers that show no refusal were enough for a majority.`;
+    const evidence = `In ${won.length} elections, the candidate received enough replies for a majority, not counting rejections.`;
     return { ...found, kind: "votes-not-counted", evidence, candidates: ["no-heartbeats", "votes-withheld"] };
   }
   if (won.length * MISSED_VICTORIES.oneIn > results.length)
@@ -246,13 +247,13 @@ function whyVotesWereMissing(
 ): Pick<RuleFinding, "kind" | "evidence" | "candidates"> {
   const put = answered(recording, "put").findLast(({ ok }) => ok.event < (campaigns[0]?.event ?? 0));
   if (put && campaigns.every((campaign) => lacks(recording, put, campaign))) {
-    const evidence = `Only replicas without the acknowledged put ${markOf(put)} asked, and voters must refuse those.`;
+    const evidence = `Every candidate lacked the acknowledged put ${markOf(put)}, so the voters had to reject them.`;
     return { kind: "no-election", evidence, candidates: ["votes-withheld"] };
   }
   const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];
   const lone = terms.filter((rivals) => rivals.length === 1 && !won.some(({ campaign }) => campaign === rivals[0]));
   if (lone.length * 2 < terms.length) return { kind: "unknown", candidates: ["votes-withheld", "fixed-timeout"] };
-  const evidence = `In ${lone.length} of ${count(terms.length, "term")} only one of them asked, and too few votes reached it.`;
+  const evidence = `In ${lone.length} of ${count(terms.length, "term")}, there was only one candidate, but it received too few votes.`;
   return { kind: "votes-withheld", evidence };
 }
 
@@ -261,7 +262,7 @@ function electionMoment({ campaign: { from, event, term }, voters }: ElectionRes
   const answers =
     others.length === 0
       ? "No vote reached it during that election"
-      : `${listText(others)} sent it an answer that shows no refusal`;
+      : `${listText(others)} sent it a reply that does not look like a rejection`;
   return { event, name: "Election", text: `${from} asked for votes${inTerm({ term })}. ${answers}.` };
 }
 
@@ -296,7 +297,7 @@ export function unansweredVoteRequests({ peers, endedAt }: Recording): RuleFindi
     return (own?.at ?? endedAt) - arrivedAt > SHORT_MS;
   });
   if (ignored === undefined) return undefined;
-  const text = `The request of ${ignored.from}${inTerm(ignored)} reached ${ignored.to} at ${seconds(ignored.arrivedAt)}.`;
+  const text = `The request from ${ignored.from}${inTerm(ignored)} reached ${ignored.to} at ${seconds(ignored.arrivedAt)}.`;
   return {
     kind: "votes-withheld",
     title: "No vote request received a reply",

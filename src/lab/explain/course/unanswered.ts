@@ -46,11 +46,11 @@ export function failAnswers({ operations }: Recording): RuleFinding | undefined 
   );
   const [first] = failed;
   if (first === undefined) return undefined;
-  const text = `${first.from} sent the first at ${seconds(first.at)}.`;
+  const text = `${first.from} sent the first one at ${seconds(first.at)}.`;
   return {
     kind: "fail-answers",
     title: `${count(failed.length, "request")} got the answer "fail"`,
-    proof: `A client retries at once, and each such answer counts as a failure. ${text}`,
+    proof: `The client retries immediately, and each such response counts as a failure. ${text}`,
     steps: [{ event: first.event, name: "Failed", text, isBroken: true }],
   };
 }
@@ -107,7 +107,7 @@ function awayFromLeader(
   const later = at + ENOUGH_MS;
   if (later > recording.endedAt) {
     if (request.attempts.length < ATTEMPTS_MAX) return unknown("were last sent in the run's last second");
-    return { ...unknown("were redirected or failed again and again"), candidates: ["wrong-redirect"] };
+    return { ...unknown("were repeatedly redirected or rejected"), candidates: ["wrong-redirect"] };
   }
   if (answers.length > 0) return unknown("got an answer other than ok");
   if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
@@ -122,9 +122,9 @@ function awayFromLeader(
     return held("went to a replica that could not reach a majority");
   }
   const span = recording.inferredLane(replica).at(at);
-  if (span?.role !== "leader") return held("went to a replica that did not appear to lead");
+  if (span?.role !== "leader") return held("went to a replica that did not appear to be the leader");
   const isLasting = span.to > later && leaderAt(recording, at) === replica && leaderAt(recording, later) === replica;
-  return isLasting ? undefined : held("went to a replica that did not stay the latest leader for a second");
+  return isLasting ? undefined : held("went to a leader that was already deposed, or lost leadership within a second");
 }
 
 /** Returns the start time of the last promptly acknowledged put. By then, the cluster had recovered from any fault. */
@@ -153,18 +153,18 @@ function putAtLeader(recording: Recording, { request, last: { at, to: leader, ev
   const by = `By ${seconds(until)}`;
   if (holders.length + 1 >= majoritySize(recording.replicas.length)) {
     if (!carriers.some(({ puts }) => puts.includes(request))) return AT_LEADER;
-    const words = "went to a leader that sent puts on, but did not acknowledge them";
-    const evidence = `${by}, messages that can have carried that put had reached ${listText(holders)}. With the leader, that is a majority.`;
+    const words = "went to a leader that replicated puts, but did not acknowledge them";
+    const evidence = `${by}, messages that may have contained that put had reached ${listText(holders)}. With the leader, that is a majority.`;
     return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
   }
   const [refuser] = refusers;
   if (refuser !== undefined) {
-    const words = "went to a leader whose appends were refused";
-    const evidence = `${by}, ${refuser[0]} had refused ${refuser[1].length} further appends.`;
+    const words = "went to a leader whose AppendEntries requests were rejected";
+    const evidence = `${by}, ${refuser[0]} had rejected ${refuser[1].length} more AppendEntries requests.`;
     return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation"] };
   }
   if (previous !== undefined && behind.length > 0) {
-    const evidence = `${by}, the earlier put ${markOf(previous)} had not reached ${listText(behind)} in a current term.`;
+    const evidence = `${by}, the earlier put ${markOf(previous)} had not reached ${listText(behind)}, except possibly from a stale leader.`;
     return {
       kind: "no-backtracking",
       words: "went to a leader whose followers had missed an earlier put",

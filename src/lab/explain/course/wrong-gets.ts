@@ -63,7 +63,7 @@ export function explainWrongGet(
 ): RuleFinding {
   const { from, at, event } = get.ok;
   const isEmpty = get.returned?.value === "";
-  const unwritten = isEmpty ? "an empty value" : "a value that no put of that key had";
+  const unwritten = isEmpty ? "an empty value" : "a value that was never written to that key";
   const what = source ? `the value of the put ${markOf(source)}` : unwritten;
   const text = `${from} answered the get ${markOf(get)} at ${seconds(at)} with ${what}.`;
   let title = `${from} returned an unexpected value`;
@@ -90,7 +90,7 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   const name = `The put ${markOf(source)}`;
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
   if (ok !== undefined && ok.event < answer.event) {
-    const proof = `${name} was sent later than that one, but acknowledged earlier.`;
+    const proof = `${name} was sent after that put, but acknowledged earlier.`;
     return { kind: "answers-out-of-order", proof, steps, evidence: "The get returned the value that was sent later." };
   }
   if (isUnconfirmed(recording, source, answer)) {
@@ -103,9 +103,9 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   // A leader that is elected again inherits its own puts.
   const isInherited = (recording.inferredLane(answer.from).at(answer.at)?.event ?? 0) > lastSent(source);
   if (ok ? ok.from === answer.from : attempts.at(-1)?.to === answer.from && !isInherited) {
-    const evidence = "The same replica took or acknowledged the put, and a leader acknowledges a put when it commits.";
+    const evidence = "The same replica received or acknowledged the put, and a leader acknowledges a put when it commits.";
     return { kind: "apply-before-commit", proof, steps, evidence, candidates: ["commit-stalled"] };
   }
-  const evidence = "A majority can have stored the put, so it may be committed.";
+  const evidence = "A majority may have stored the put, so it may be committed.";
   return { kind: "unacknowledged-put", proof, steps, evidence, candidates: ["no-truncation", "apply-before-commit"] };
 }
