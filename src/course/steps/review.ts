@@ -49,7 +49,7 @@ function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
   const breach = [election, ...(needsLog(step) ? [earlyAnswer, wrongGet] : [])].find((each) => each?.isCertain);
   if (withholdsAdvice(step, attempt)) return breach === undefined ? attempt : failedBy(breach, attempt);
   if (breach !== undefined) {
-    const otherAdvice = adviceAfterBreach(step, attempt, { breach, evidence });
+    const otherAdvice = adviceForViolation(step, attempt, { breach, evidence });
     return { ...failedBy(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
   }
   if (attempt.outcome === "stuck" && evidence.noReplies !== undefined)
@@ -83,7 +83,7 @@ function failedBy({ text: proof }: Evidence, attempt: Attempt): Attempt {
  * its typical symptom, and the trace neither shows another cause nor shows that the step's rule was followed. The
  * proven violation may then be only a consequence of breaking that rule.
  */
-function adviceAfterBreach(
+function adviceForViolation(
   step: Step,
   attempt: Attempt,
   { breach: { fitting }, evidence }: { readonly breach: Evidence; readonly evidence: StepEvidence },

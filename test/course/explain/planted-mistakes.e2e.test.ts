@@ -36,7 +36,7 @@ const MISTAKES = {
 } as const;
 
 /** The same replica without a mistake. */
-const SOUND = { isolated: raft("", ISOLATION), restarted: raft("", POWER_FAILURE) };
+const CORRECT = { isolated: raft("", ISOLATION), restarted: raft("", POWER_FAILURE) };
 
 describe("diagnosis of a Python replica with injected bugs", { skip: skipWithout("python3") }, () => {
   const outcomes = new Map<string, CaseResult>();
@@ -45,7 +45,7 @@ describe("diagnosis of a Python replica with injected bugs", { skip: skipWithout
     const directory = temporaryDirectory();
     for (const seed of SEEDS) {
       const missing = Object.entries(MISTAKES).filter(([name, { named }]) => !isNamed(outcomes.get(name), named));
-      const cases: Record<string, Case> = seed === SEEDS[0] ? { ...SOUND } : {};
+      const cases: Record<string, Case> = seed === SEEDS[0] ? { ...CORRECT } : {};
       for (const [name, { events }] of missing) cases[name] = raft(name, events);
       const outcome = await runCases(cases, { seed, directory });
       for (const name of Object.keys(cases)) outcomes.set(name, outcome(name));
@@ -62,7 +62,7 @@ describe("diagnosis of a Python replica with injected bugs", { skip: skipWithout
     });
   }
 
-  for (const name of Object.keys(SOUND)) {
+  for (const name of Object.keys(CORRECT)) {
     test(`the diagnosis reports no bug in a correct replica that is ${name}`, () => {
       const { failed, result } = outcomes.get(name) ?? assert.fail(`${name} has not run`);
       assert.deepEqual(failed, []);

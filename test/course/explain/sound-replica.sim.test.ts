@@ -19,20 +19,20 @@ test("the diagnosis reports no violation by a correct replica in the course's 17
   for (const file of files) {
     const parsed = parseConfig(readFileSync(path.join(folder, file), "utf8"), { file });
     assert.ok(parsed.ok);
-    for (const seed of ["1", "2", "3"]) assert.deepEqual(accusations(parsed.config, seed), [], `${file}, seed ${seed}`);
+    for (const seed of ["1", "2", "3"]) assert.deepEqual(provenMistakes(parsed.config, seed), [], `${file}, seed ${seed}`);
   }
 });
 
 for (const kills of ["nobody", "anybody"] as const) {
   test(`the diagnosis reports no Raft violation in 30 random fault scenarios (kills: ${kills})`, () => {
     for (let seed = 1; seed <= 30; seed++) {
-      assert.deepEqual(accusations(harshWorld(String(seed), { kills }), String(seed)), [], `seed ${seed}`);
+      assert.deepEqual(provenMistakes(harshWorld(String(seed), { kills }), String(seed)), [], `seed ${seed}`);
     }
   });
 }
 
 /** Returns the proven mistakes in a run, except those that only lower the performance score. */
-function accusations(config: CourseConfig, seed: string): readonly string[] {
+function provenMistakes(config: CourseConfig, seed: string): readonly string[] {
   const recording = new Recording();
   recording.add(runEventOf(config, { seed, producer: "test" }));
   runOwnReplica(config, { seed, observe: (event) => recording.add(event) });

@@ -16,7 +16,7 @@ const SEEDS = Array.from({ length: 12 }, (_, at) => String(at + 1));
 const FAILED_RUNS = 2;
 
 /** Kinds that indicate a lower score or insufficient evidence, rather than a violation. */
-const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "requests-dropped", "unknown"];
+const NON_VIOLATION_KINDS: readonly CauseKind[] = ["too-many-messages", "requests-dropped", "unknown"];
 
 const checkedClaims = new Set<string>();
 
@@ -74,7 +74,7 @@ function checkedDiagnosis(plant: Plant): Diagnosis & { readonly report: string }
   assert.equal(diagnosis.verdict, result.passed ? "passed" : "failed", report);
   for (const { kind, certainty, title, proof, steps } of diagnosis.causes) {
     const isFair =
-      NO_ACCUSATION.includes(kind) || (mistake && (certainty === "guess" || kind === MISTAKES[mistake].kind));
+      NON_VIOLATION_KINDS.includes(kind) || (mistake && (certainty === "guess" || kind === MISTAKES[mistake].kind));
     assert.ok(isFair, `the diagnosis wrongly reports ${kind}\n${report}`);
     const claims = [title, proof, ...steps.map(({ text }) => plainText(text))].flatMap((text) => claimsIn(text, truth));
     for (const { name, quote, isTrue } of claims) {

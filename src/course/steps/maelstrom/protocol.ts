@@ -15,7 +15,7 @@ const CLIENTS = Array.from({ length: 8 }, (_, at) => `c${at + 1}`);
 const FIRST_VALUE = 700_001;
 
 /** Replacements for the texts that `reword` cannot translate, keyed by step name. */
-const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
+const TEXT_OVERRIDES: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   hello: {
     name: "init",
     summary: "every node answers init, and keeps running",
@@ -66,7 +66,7 @@ export const MAELSTROM_PROTOCOL: StepProtocol = {
 function adapt({ stricter: _, ...step }: Step): Step {
   const { name, summary, rule, advice } = step;
   const texts = { summary: reword(summary), rule: reword(rule), advice: reword(advice) };
-  return { ...step, ...texts, ...OWN_TEXTS[name], protocol: "maelstrom" };
+  return { ...step, ...texts, ...TEXT_OVERRIDES[name], protocol: "maelstrom" };
 }
 
 /** The workload's schema allows any JSON, but Maelstrom sends integers, and typed nodes accept nothing else. */

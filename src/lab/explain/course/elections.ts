@@ -12,7 +12,7 @@ import {
   partitionMoment,
   possibleVoters,
 } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, requestLabel, putMoment } from "./replication.ts";
 
 /** Finds the first leader that cannot have received votes from a majority. */
 export function minorityLeader(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
@@ -30,7 +30,7 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
       kind: "election-quorum",
       title: `${leader} led without the votes of a majority`,
       proof: `${text} A leader needs ${majoritySize(length)} of ${length} votes.`,
-      steps: [partitionMoment(recording, leader, from), askMoment(campaign), last],
+      steps: [partitionMoment(recording, leader, from), voteRequestMoment(campaign), last],
     };
   }
   return undefined;
@@ -214,7 +214,7 @@ export function outdatedLeader(
     return {
       kind: "vote-without-log-check",
       title: `${leader} was elected without an acknowledged put`,
-      proof: `${put.ok.from} acknowledged the put ${markOf(put)} at ${seconds(put.ok.at)}. ${text}`,
+      proof: `${put.ok.from} acknowledged the put ${requestLabel(put)} at ${seconds(put.ok.at)}. ${text}`,
       steps: [
         partitionMoment(recording, leader, put.ok.at),
         putMoment(put),
@@ -247,7 +247,7 @@ function termAt(recording: Recording, { from, at }: { from: string; at: number }
   return recording.inferredLane(from).at(at)?.term ?? unknown;
 }
 
-function askMoment(campaign: RecordedPeerMessage) {
+function voteRequestMoment(campaign: RecordedPeerMessage) {
   return { event: campaign.event, name: "Election", text: `${campaign.from} asked for votes${inTerm(campaign)}.` };
 }
 

@@ -18,7 +18,7 @@ import { failAnswers } from "./unanswered.ts";
 import { explainWrongGets } from "./wrong-gets.ts";
 
 /** These violations invalidate responses or exclude a replica from the run, so they fully explain missing responses. */
-const SPOILING = ["incorrect-message", "not-utf8", "never-said-hello"];
+const RESPONSE_BLOCKING_RULES = ["incorrect-message", "not-utf8", "never-said-hello"];
 
 /** A commit without a majority can make a lost put look like one of these. */
 const LOSSES = ["entries-not-applied", "vote-without-log-check"];
@@ -92,23 +92,23 @@ function* collectFindings(recording: Recording): Steps<readonly RuleFinding[]> {
     earlyMessage(recording),
   ];
   yield;
-  if (recording.verdict?.passed) return distinct([...brokenRules, ...lostTiers(recording), ...remarks]);
+  if (recording.verdict?.passed) return distinct([...brokenRules, ...lostCreditFindings(recording), ...remarks]);
 
-  const offences = offencesOf(recording);
+  const fatalErrors = fatalErrorsOf(recording);
   const wrong = wrongAnswers(recording, leaderships, unsafe);
   yield;
-  const missing = missingAnswers(recording, leaderships, offences);
+  const missing = missingAnswers(recording, leaderships, fatalErrors);
   const ranked = [...wrong, ...missing].toSorted((one, other) => other.failedRequests - one.failedRequests);
   const storm = isStorm(recording) ? messageCount(recording) : undefined;
   const proven = brokenRules.filter((finding) => finding?.evidence === undefined);
-  const findings = [...offences, ...distinct([...ranked, storm, ...proven])];
+  const findings = [...fatalErrors, ...distinct([...ranked, storm, ...proven])];
   if (findings.length === 0 && verdictOf(recording) === "failed") findings.push(unsafe ?? unexplained(recording));
   const isNew = ({ title }: RuleFinding): boolean => findings.every((finding) => finding.title !== title);
   return [...findings, ...distinct(remarks).filter(isNew)];
 }
 
 /** Crashes and protocol violations, each of which fails a run by itself. */
-function offencesOf(recording: Recording): readonly RuleFinding[] {
+function fatalErrorsOf(recording: Recording): readonly RuleFinding[] {
   const early = hasBroken(recording, ["message-before-hello"]) ? earlyMessage(recording) : undefined;
   return [...crashes(recording), ...protocolViolations(recording), ...(early ? [early] : [])];
 }
@@ -120,12 +120,12 @@ function offencesOf(recording: Recording): readonly RuleFinding[] {
 function missingAnswers(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
-  offences: readonly RuleFinding[],
+  fatalErrors: readonly RuleFinding[],
 ): readonly RankedFinding[] {
   const hasStorm = isStorm(recording);
-  if (hasBroken(recording, SPOILING) || !(hasStorm || lacksProgress(recording))) return [];
+  if (hasBroken(recording, RESPONSE_BLOCKING_RULES) || !(hasStorm || lacksProgress(recording))) return [];
   const stalls = stallsOf(recording, leaderships);
-  if (offences.length === 0 && !hasStorm) return stalls;
+  if (fatalErrors.length === 0 && !hasStorm) return stalls;
   return stalls.filter(({ kind, candidates }) => kind !== "unknown" || candidates !== undefined);
 }
 
@@ -147,7 +147,7 @@ function hasBroken({ violations }: Recording, rules: readonly string[]): boolean
 }
 
 /** Explains the metrics in which a passed run missed full credit. The runner itself warns about duplicate responses. */
-function lostTiers(recording: Recording): readonly (RuleFinding | undefined)[] {
+function lostCreditFindings(recording: Recording): readonly (RuleFinding | undefined)[] {
   const isLost = (name: string): boolean | undefined =>
     recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none"));
   return [

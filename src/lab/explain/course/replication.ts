@@ -57,7 +57,7 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
   const { from, at, event } = put.ok;
   const others = possibleConfirmers(recording, put, put.ok).filter((id) => id !== from);
   const who = others.length === 0 ? "no other replica" : `only ${listText(others)}`;
-  const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} could have confirmed it.`;
+  const text = `${from} acknowledged the put ${requestLabel(put)} at ${seconds(at)}, when ${who} could have confirmed it.`;
   const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
   const isUnasked = alone * 3 > puts.length;
   return {
@@ -89,7 +89,7 @@ export function noReplication(recording: Recording): RuleFinding | undefined {
   const send = example && recording.event(example.event);
   const json = send?.type === "send" ? JSON.stringify(send.body) : "";
   const quoted = json.length > QUOTED_MAX ? `${json.slice(0, QUOTED_MAX)}…` : json;
-  const text = `After the put ${markOf(put)}, ${put.ok.from} sent ${quoted}.`;
+  const text = `After the put ${requestLabel(put)}, ${put.ok.from} sent ${quoted}.`;
   return {
     kind: "no-replication",
     title: `No message between replicas ${unreadable === 0 ? "contained" : "shows"} the value of a put`,
@@ -114,7 +114,7 @@ export function putMoment(put: AnsweredOperation): Moment {
   return {
     event: put.ok.event,
     name: "Written",
-    text: `${put.ok.from} acknowledged the ${put.invoked.name} ${markOf(put)}.`,
+    text: `${put.ok.from} acknowledged the ${put.invoked.name} ${requestLabel(put)}.`,
   };
 }
 
@@ -123,6 +123,6 @@ export function lastSent({ attempts, event }: TracedOperation): number {
 }
 
 /** Returns the label of a request in the run's log, which is a prefix of its last MID. */
-export function markOf({ attempts }: TracedOperation): string {
+export function requestLabel({ attempts }: TracedOperation): string {
   return `#${attempts.at(-1)?.mid.slice(0, 4) ?? ""}`;
 }

@@ -10,7 +10,7 @@ import type { RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
 import { crashes } from "./processes.ts";
-import { answered, earlyAnswers, isUnconfirmed, markOf } from "./replication.ts";
+import { answered, earlyAnswers, isUnconfirmed, requestLabel } from "./replication.ts";
 import { leaderlessPeriods, unansweredVoteRequests } from "./timers.ts";
 import { explainWrongGet, type WrongGet, wrongGetsOf } from "./wrong-gets.ts";
 
@@ -60,7 +60,7 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   const leaderships = leadershipsOf(recording);
   const broken = brokenElection(recording, leaderships);
   yield;
-  const isPlain = isPlainDialect(recording);
+  const isPlain = hasUnambiguousMessages(recording);
   yield;
   // If values are not visible in appends, the replication of a put may have gone undetected.
   const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
@@ -114,7 +114,7 @@ function brokenElection(recording: Recording, leaderships: readonly LeadershipSp
  * append has a term. Each election must also use one request format, because a second format may be a non-binding
  * pre-vote. All granted votes must have one format, because a second may be a rejection (`success: true, granted: 0`).
  */
-function isPlainDialect(recording: Recording): boolean {
+function hasUnambiguousMessages(recording: Recording): boolean {
   const isAsNamed = (learned: RecordedPeerMessage): boolean => {
     const send = recording.event(learned.event);
     const named = send.type === "send" ? classifyMessage(send) : learned;
@@ -180,7 +180,7 @@ function receiptOfMissedPut(
   // Ignore rejections sent to other leaders, which may be due to a stale term.
   const refusal = replies.findLast(({ isYes, to }) => isYes === false && to === receipt?.to);
   if (receipt === undefined || (refusal?.event ?? 0) > receipt.event) return undefined;
-  const confirmed = `confirmed an AppendEntries request with the put ${markOf(put)} at ${seconds(receipt.at)}`;
+  const confirmed = `confirmed an AppendEntries request with the put ${requestLabel(put)} at ${seconds(receipt.at)}`;
   if (refusal === undefined) return { text: `${reader} had ${confirmed}.`, refuted: ["vote-without-log-check"] };
   return {
     text: `${reader} had rejected an AppendEntries request at ${seconds(refusal.at)}, and then ${confirmed}.`,

@@ -16,7 +16,7 @@ import {
   possibleVoters,
 } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
-import { answered, markOf } from "./replication.ts";
+import { answered, requestLabel } from "./replication.ts";
 
 /** The minimum number of unnecessary elections to report. A slow machine can cause a few. */
 const NEEDLESS_MIN = 4;
@@ -247,7 +247,7 @@ function whyVotesWereMissing(
 ): Pick<RuleFinding, "kind" | "evidence" | "candidates"> {
   const put = answered(recording, "put").findLast(({ ok }) => ok.event < (campaigns[0]?.event ?? 0));
   if (put && campaigns.every((campaign) => lacks(recording, put, campaign))) {
-    const evidence = `Every candidate lacked the acknowledged put ${markOf(put)}, so the voters had to reject them.`;
+    const evidence = `Every candidate lacked the acknowledged put ${requestLabel(put)}, so the voters had to reject them.`;
     return { kind: "no-election", evidence, candidates: ["votes-withheld"] };
   }
   const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];

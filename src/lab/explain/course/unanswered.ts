@@ -8,7 +8,7 @@ import { count, listText, seconds } from "../text/words.ts";
 import { lacks } from "./elections.ts";
 import type { ClaimingFinding, RuleFinding, Unanswered } from "./finding.ts";
 import { hasMajority, isRunning, leaderAt, partitionMoment } from "./leadership.ts";
-import { answered, markOf } from "./replication.ts";
+import { answered, requestLabel } from "./replication.ts";
 
 /** A replica that stays in one state for this long has had time to answer. */
 const ENOUGH_MS = 1000;
@@ -76,7 +76,7 @@ export function byCircumstance(
   const servedAt = lastServedAt(recording);
   const judged = unanswered.map((each) => ({
     ...each,
-    circumstance: awayFromLeader(recording, each, servedAt) ?? atLeader(each),
+    circumstance: circumstanceWithoutStableLeader(recording, each, servedAt) ?? atLeader(each),
   }));
   const groups = Map.groupBy(judged, ({ circumstance: { kind, words } }) => (kind === "unknown" ? words : kind));
   return [...groups.values()].flatMap((requests) => {
@@ -85,7 +85,7 @@ export function byCircumstance(
     ].toSorted((one, other) => other.length - one.length);
     if (most[0] === undefined) return [];
     const { request, last, circumstance } = most[0];
-    const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ${last.answers.length === 0 ? "answer" : "ok"}.`;
+    const text = `The ${request.invoked.name} ${requestLabel(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ${last.answers.length === 0 ? "answer" : "ok"}.`;
     const steps = [
       partitionMoment(recording, last.to, last.at),
       { event: last.event, name: "No answer", text, isBroken: true },
@@ -97,7 +97,7 @@ export function byCircumstance(
 }
 
 /** Classifies an unanswered request. Returns undefined if it reached a stable leader that had a majority. */
-function awayFromLeader(
+function circumstanceWithoutStableLeader(
   recording: Recording,
   { request, last }: Unanswered,
   servedAt: number,
@@ -164,7 +164,7 @@ function putAtLeader(recording: Recording, { request, last: { at, to: leader, ev
     return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation"] };
   }
   if (previous !== undefined && behind.length > 0) {
-    const evidence = `${by}, the earlier put ${markOf(previous)} had not reached ${listText(behind)}, except possibly from a stale leader.`;
+    const evidence = `${by}, the earlier put ${requestLabel(previous)} had not reached ${listText(behind)}, except possibly from a stale leader.`;
     return {
       kind: "no-backtracking",
       words: "went to a leader whose followers had missed an earlier put",

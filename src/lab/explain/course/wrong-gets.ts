@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { mostCommon, type RankedFinding, type RuleFinding } from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, lastSent, requestLabel, putMoment } from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
 
 export interface WrongGet {
@@ -64,8 +64,8 @@ export function explainWrongGet(
   const { from, at, event } = get.ok;
   const isEmpty = get.returned?.value === "";
   const unwritten = isEmpty ? "an empty value" : "a value that was never written to that key";
-  const what = source ? `the value of the put ${markOf(source)}` : unwritten;
-  const text = `${from} answered the get ${markOf(get)} at ${seconds(at)} with ${what}.`;
+  const what = source ? `the value of the put ${requestLabel(source)}` : unwritten;
+  const text = `${from} answered the get ${requestLabel(get)} at ${seconds(at)} with ${what}.`;
   let title = `${from} returned an unexpected value`;
   let reason: Reason = { kind: "wrong-store", proof: "", steps: [] };
   let later: string | undefined;
@@ -79,7 +79,7 @@ export function explainWrongGet(
   const steps = [put && putMoment(put), ...reason.steps].filter((step) => step !== undefined && step.event < event);
   const last = { event, name: "Wrong value", text, isBroken: !steps.some((step) => step?.isBroken) };
   const isLast = recording.violations.some((each) => each.event - 1 === get.returnedEvent);
-  const expected = put && `The key's last acknowledged put${isLast ? "" : " before the get"} was ${markOf(put)}.`;
+  const expected = put && `The key's last acknowledged put${isLast ? "" : " before the get"} was ${requestLabel(put)}.`;
   const proofs = [text, expected, reason.proof, later];
   return { title, ...reason, proof: proofs.filter(Boolean).join(" "), steps: [...steps, last] };
 }
@@ -87,7 +87,7 @@ export function explainWrongGet(
 /** Explains a get that returned the value of a put that was sent after the expected one, or not acknowledged yet. */
 function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: TracedOperation): Reason {
   const { ok, attempts } = source;
-  const name = `The put ${markOf(source)}`;
+  const name = `The put ${requestLabel(source)}`;
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
   if (ok !== undefined && ok.event < answer.event) {
     const proof = `${name} was sent after that put, but acknowledged earlier.`;
@@ -95,7 +95,7 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   }
   if (isUnconfirmed(recording, source, answer)) {
     const title = `${answer.from} returned a value that it did not know to be committed`;
-    const proof = `${answer.from} cannot have known yet that a majority had stored the put ${markOf(source)}.`;
+    const proof = `${answer.from} cannot have known yet that a majority had stored the put ${requestLabel(source)}.`;
     return { kind: "apply-before-commit", title, proof, steps };
   }
   const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
