@@ -19,7 +19,8 @@ test("the diagnosis reports no violation by a correct replica in the course's 17
   for (const file of files) {
     const parsed = parseConfig(readFileSync(path.join(folder, file), "utf8"), { file });
     assert.ok(parsed.ok);
-    for (const seed of ["1", "2", "3"]) assert.deepEqual(provenMistakes(parsed.config, seed), [], `${file}, seed ${seed}`);
+    for (const seed of ["1", "2", "3"])
+      assert.deepEqual(provenMistakes(parsed.config, seed), [], `${file}, seed ${seed}`);
   }
 });
 

@@ -200,7 +200,7 @@ test("voters are not blamed for rejecting candidates that lack an acknowledged p
   assert.deepEqual([stall("0004"), stall("0001")], ["no-election?", "votes-withheld?"]);
 });
 
-test("a \"message too large\" log line makes oversized-datagram only a guess", () => {
+test('a "message too large" log line makes oversized-datagram only a guess', () => {
   const text = "message too large, sending it in 3 chunks";
   const run = led().event({ type: "replica-output", at: 4, replica: "0000", stream: "stdout", text });
   assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["oversized-datagram?"]);

@@ -45,7 +45,7 @@ export const noLeader: Step = {
     const requests = candidates.flatMap((id) => [client.put(id), client.get(id, key)]);
     cluster.describe(
       `The leader ${leader} was killed, and all replicas were disconnected. ${listText(candidates)} started an ` +
-      "election, and each candidate then received a put and a get.",
+        "election, and each candidate then received a put and a get.",
     );
     yield* cluster.sleep(REACTION_MS);
     const misled = requests.filter(({ answer }) => answer?.type === "redirect");
@@ -84,7 +84,10 @@ export const heldRequests: Step = {
     const held = [request, cluster.client.get(leader, key)];
     cluster.describe(`The leader ${leader} was cut off, and then received a put and a get.`);
     const isRejectedAtOnce = yield* cluster.until(() => request.answer, { timeoutMs: ANSWER_MS / 5 });
-    confirm(sentTo.size > 0 || !isRejectedAtOnce, `${leader} responded to the put immediately, so the put was never pending.`);
+    confirm(
+      sentTo.size > 0 || !isRejectedAtOnce,
+      `${leader} responded to the put immediately, so the put was never pending.`,
+    );
     yield* put(cluster, { among: followers });
     cluster.heal();
     cluster.describe("The other replicas elected a leader. The network was healed, and clients kept sending puts.");
@@ -98,7 +101,8 @@ export const heldRequests: Step = {
 export const readNewLeader: Step = {
   name: "read-new-leader",
   summary: "a new leader returns its predecessor's last put",
-  rule: "A new leader has all committed entries, but it does not know which entries are committed until it commits an " +
+  rule:
+    "A new leader has all committed entries, but it does not know which entries are committed until it commits an " +
     "entry from its own term (§8).",
   symptoms: ["wrong"],
   advice:
@@ -118,11 +122,16 @@ export const readNewLeader: Step = {
     const successor = yield* cluster.until(() => followers.find((id) => heartbeats(id) > 0), { polling: followers });
     confirm(successor, "No other replica appeared to become the leader.");
     const get = client.get(successor, key);
-    cluster.describe(`${successor} was elected, and received a get for that key before its first AppendEntries was delivered.`);
+    cluster.describe(
+      `${successor} was elected, and received a get for that key before its first AppendEntries was delivered.`,
+    );
     cluster.beginTest();
     cluster.stopIntercepting();
     yield* cluster.until(() => get.answer, { timeoutMs: BATCH_MS });
-    confirm(isOk(get) || heartbeats(...cluster.except(successor)) === 0, `${successor} lost leadership during the step.`);
+    confirm(
+      isOk(get) || heartbeats(...cluster.except(successor)) === 0,
+      `${successor} lost leadership during the step.`,
+    );
     yield* readAfterPut(cluster, [last]);
   },
 };

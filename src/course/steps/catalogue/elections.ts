@@ -154,8 +154,10 @@ export const stableLeader: Step = {
     cluster.describe(
       `To measure the election timeout, ${first} was killed. It was replaced in ${durationText(electionMs())}.`,
     );
-    cluster.describe(`The leader then had to remain stable for ${durationText(timeoutMs)} with client requests, and for the same ` +
-      "time without them.");
+    cluster.describe(
+      `The leader then had to remain stable for ${durationText(timeoutMs)} with client requests, and for the same ` +
+        "time without them.",
+    );
     cluster.beginTest();
     // A stall delays the heartbeats, so one long stall can depose a correct leader, however long its tenure was.
     const toleratedStallMs = electionMs() / 2;
@@ -219,7 +221,8 @@ export const stepDown: Step = {
   advice:
     "Include the term in every message between replicas. When a message arrives, first compare its term with your " +
     "own. Do this in every role, and for replies too.",
-  stricter: "The grader does not delay messages, and detects a second leader only through incorrect or missing responses.",
+  stricter:
+    "The grader does not delay messages, and detects a second leader only through incorrect or missing responses.",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
     const heldFor = holdOneRound(cluster, leader);
@@ -229,7 +232,9 @@ export const stepDown: Step = {
     const successor = yield* awaitLeader(cluster, followers);
     cluster.release();
     const puts = cluster.except(leader, successor).map((id) => track(cluster, cluster.client.put(id)));
-    cluster.describe(`The other replicas elected ${successor}. Each of its followers then received the delayed messages and a put.`);
+    cluster.describe(
+      `The other replicas elected ${successor}. Each of its followers then received the delayed messages and a put.`,
+    );
     cluster.beginTest();
     yield* cluster.until(() => puts.every(({ request }) => request.answer), { timeoutMs: 2 * REACTION_MS });
     const misled = puts
@@ -267,8 +272,10 @@ export const minorityLoses: Step = {
     confirm(campaigns(...minority) > 0, "Neither follower appeared to start an election.");
     if (leader === undefined) return;
     yield* confirmAccepted(cluster, leader, minority);
-    wrong(`${leader} started an election in which it could receive at most two votes. It then acted as the leader, and ` +
-      "both replicas in the minority named it as their leader.");
+    wrong(
+      `${leader} started an election in which it could receive at most two votes. It then acted as the leader, and ` +
+        "both replicas in the minority named it as their leader.",
+    );
   },
 };
 
@@ -316,9 +323,7 @@ function* requireTimers(cluster: Cluster, silence: string): Script {
   const messages = cluster.traffic.count("messages");
   if (!(yield* cluster.until(() => messages(...cluster.running) > 0))) {
     const time = durationText(cluster.timeoutMs);
-    stuck(
-      `The replicas received no datagrams for ${time}, and sent no heartbeat, retry or vote request in that time.`,
-    );
+    stuck(`The replicas received no datagrams for ${time}, and sent no heartbeat, retry or vote request in that time.`);
   }
   cluster.notes.push(`${silence} This is allowed, because the timers did fire while a client request was pending.`);
 }

@@ -69,8 +69,10 @@ export const figure8: Step = {
       const isSplit = wasSplit(cluster, spread, earlier);
       const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestLength(spread));
       if (isSplit || !spread.canGrow || growth < GROWTH.min) return yield* finish(cluster, spread, { key, isSplit });
-      cluster.describe("The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
-        "started over with more entries.");
+      cluster.describe(
+        "The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
+          "started over with more entries.",
+      );
       cluster.stopIntercepting();
       cluster.heal();
       yield* readAfterPut(cluster, [{ key }]);
@@ -92,7 +94,9 @@ function* stageUntilSpread(
 
   const s5 = yield* electWithoutReplicating(cluster, majority);
   cluster.client.put(s5);
-  cluster.describe(`The other three elected ${s5}. It received a put, but all its AppendEntries requests were dropped.`);
+  cluster.describe(
+    `The other three elected ${s5}. It received a put, but all its AppendEntries requests were dropped.`,
+  );
 
   const s3 = cluster.random.pick(majority.filter((id) => id !== s5));
   const appended = stranded.slice(0, countAppended(stranded));
@@ -149,7 +153,7 @@ function* finish(
   confirm(!isWorthRetry, `The tester could not confirm that ${s1} appended all ${total} puts.`);
   cluster.notes.push(
     "The rule may be untested: the old entries may have been sent in the same AppendEntries request as a new " +
-    "entry. In that case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
+      "entry. In that case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
   );
 }
 

@@ -46,7 +46,7 @@ export const lateAppend: Step = {
     crash(cluster, leader);
     cluster.describe(
       `The leader ${leader} acknowledged two puts to the same key. Its followers then received a duplicate of the ` +
-      `AppendEntries request for the first put, and ${leader} was killed.`,
+        `AppendEntries request for the first put, and ${leader} was killed.`,
     );
     cluster.beginTest();
     yield* readAfterPut(cluster, [last]);
@@ -95,7 +95,7 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
   const replies = cluster.release();
   cluster.describe(
     `The leader ${leader} received a put, and the replies from ${listText([...replied])} were delayed. The leader ` +
-    "was then cut off, and received a second put. Only the delayed replies reached it, three times each.",
+      "was then cut off, and received a second put. Only the delayed replies reached it, three times each.",
   );
   cluster.beginTest();
   yield* cluster.until(() => last.sentTo.size > 0 || last.request.answer, { timeoutMs: BATCH_MS });
@@ -119,7 +119,9 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
     return "hold";
   });
   if (!(yield* cluster.until(() => isHeld, { timeoutMs: BATCH_MS }))) {
-    cluster.notes.push("Replies from an older term are untested, because the leader sent too few entries while it had no majority.");
+    cluster.notes.push(
+      "Replies from an older term are untested, because the leader sent too few entries while it had no majority.",
+    );
     return;
   }
   yield* cluster.sleep(2 * ROUND_TRIP_MS);
@@ -145,7 +147,9 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
   const { request, sentTo } = trackPut(cluster, leader);
   yield* cluster.until(() => sentTo.has(follower) || request.answer, { timeoutMs: BATCH_MS });
   cluster.release();
-  cluster.describe(`${leader} could reach only ${follower}, and received a put. Then the replies from ${late} arrived.`);
+  cluster.describe(
+    `${leader} could reach only ${follower}, and received a put. Then the replies from ${late} arrived.`,
+  );
   if (yield* cluster.until(() => isOk(request), { timeoutMs: 2 * REACTION_MS }))
     wrong(`The put got "ok", although only ${leader} and ${follower} could have stored it.`);
   confirm(sentTo.has(follower), `The tester could not find the last put in any message from ${leader} to ${follower}.`);

@@ -29,7 +29,7 @@ export const lateVote: Step = {
     yield* holdVotes(cluster, candidate, voters);
     cluster.describe(
       `The leader ${leader} was killed. ${candidate} started an election, and the replies from ${listText(voters)} ` +
-      "were delayed.",
+        "were delayed.",
     );
     const successor = yield* electAnother(cluster, candidate, voters);
     cluster.describe(`${successor} was elected, and ${candidate} followed it.`);
@@ -99,7 +99,9 @@ function* repeatVotes(cluster: Cluster, pair: Group): Script {
   const winner = () => pair.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
   cluster.cutOff(...pair);
   cluster.intercept(({ from }) => (pair.includes(from) ? "hold" : "pass"));
-  cluster.describe(`${listText(pair)} could then reach only each other, and each of their messages was delivered three times.`);
+  cluster.describe(
+    `${listText(pair)} could then reach only each other, and each of their messages was delivered three times.`,
+  );
   const deliverThrice = () => {
     if (winner() !== undefined) return winner();
     const released = cluster.release();

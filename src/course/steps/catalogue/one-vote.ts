@@ -37,15 +37,20 @@ export const oneVote: Step = {
     const { first, second, voters } = election;
     cluster.describe(
       `${first} and ${second} each timed out once. Their vote requests were then delivered to ${listText(voters)} ` +
-      "at the same time.",
+        "at the same time.",
     );
     cluster.beginTest();
     if ((yield* countWinners(cluster, election)) === 1) return;
-    cluster.describe("Both candidates then acted as the leader. A client wrote a key to one, and read it from the other.");
+    cluster.describe(
+      "Both candidates then acted as the leader. A client wrote a key to one, and read it from the other.",
+    );
     yield* putThenGet(cluster, { key, writer: first, reader: second });
     yield* putThenGet(cluster, { key, writer: second, reader: first });
-    confirm(false, "No client received an incorrect response, so the two leaders may have had different terms. Compare their " +
-      "terms in the logs.");
+    confirm(
+      false,
+      "No client received an incorrect response, so the two leaders may have had different terms. Compare their " +
+        "terms in the logs.",
+    );
   },
 };
 

@@ -104,7 +104,7 @@ export const longCatchUp: Step = {
     cluster.heal();
     cluster.describe(
       `The leader ${leader} and ${follower} were killed, and ${lagging} was reconnected. Every majority now needed ` +
-      `${lagging}.`,
+        `${lagging}.`,
     );
     yield* readAfterPut(cluster, [...puts.slice(0, 1), ...puts.slice(-1)]);
   },

@@ -49,7 +49,8 @@ export const minorityWaits: Step = {
     "Append each put to a log, and send its key and value to the followers, which acknowledge it. Track each " +
     "follower's highest acknowledged index (matchIndex), so that no follower counts twice. Respond to a put once " +
     "three of the five replicas have its entry.",
-  stricter: "The grader detects a premature response only if the put is then lost and a client happens to read its key.",
+  stricter:
+    "The grader detects a premature response only if the put is then lost and a client happens to read its key.",
   *run(cluster) {
     const { leader, followers } = yield* startServing(cluster);
     const [follower] = followers;
@@ -61,7 +62,10 @@ export const minorityWaits: Step = {
     yield* cluster.until(() => puts.some(isOk) || sentTo.has(follower), { timeoutMs: BATCH_MS });
     if (yield* cluster.until(() => puts.some(isOk), { timeoutMs: RECOUNT_MS }))
       wrong(`A put got "ok", although at most two of the five replicas could have stored it.`);
-    confirm(sentTo.has(follower), `The tester could not find the first put in any message from ${leader} to ${follower}.`);
+    confirm(
+      sentTo.has(follower),
+      `The tester could not find the first put in any message from ${leader} to ${follower}.`,
+    );
   },
 };
 

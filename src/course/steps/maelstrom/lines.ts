@@ -126,7 +126,9 @@ export class MaelstromLines implements LineProtocol {
       return incorrect(`the response to init must be init_ok, with ${INIT.msgId} as "in_reply_to": ${quoted(body)}`);
     }
     if (!this.#parties.clients.includes(dest)) {
-      const services = /-(?:kv|tso)$/.test(dest) ? ". The steps test your own Raft, and don't provide Maelstrom's services" : "";
+      const services = /-(?:kv|tso)$/.test(dest)
+        ? ". The steps test your own Raft, and don't provide Maelstrom's services"
+        : "";
       return incorrect(`"dest" is ${quoted(dest)}, which is neither a node nor a client${services}`);
     }
     const sent = typeof msgId === "number" ? this.#byMid.get(String(msgId)) : undefined;

@@ -19,7 +19,8 @@ const TEXT_OVERRIDES: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   hello: {
     name: "init",
     summary: "every node answers init, and keeps running",
-    rule: "A node's first message is init, which contains its own ID and the IDs of all nodes. The node responds with " +
+    rule:
+      "A node's first message is init, which contains its own ID and the IDs of all nodes. The node responds with " +
       "init_ok (Maelstrom's protocol).",
     advice:
       'Read one JSON object per line from stdin, and keep the "node_id" and "node_ids" of init. Print one line with ' +

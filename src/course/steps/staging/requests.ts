@@ -47,8 +47,10 @@ export function* requireAnswer(cluster: Cluster, request: Request): Script {
   yield* cluster.until(() => request.answer ?? isReplaced());
   if (request.answer !== undefined) return;
   confirm(!isReplaced(), `${leader} lost leadership during the step.`);
-  stuck(`The ${type} received no response within ${durationText(cluster.timeoutMs)}. No other request was sent in that ` +
-    "time.");
+  stuck(
+    `The ${type} received no response within ${durationText(cluster.timeoutMs)}. No other request was sent in that ` +
+      "time.",
+  );
 }
 
 /** Whether every request has a response whose `leader` field is this leader. */

@@ -42,7 +42,7 @@ export function busyMachineOf(recording: Recording): BusyMachine | undefined {
   const text = [
     `The machine was busy: the runner was held up for ${durationText(totalMs)} of ${durationText(endedAt)}, and for up to ${durationText(longestMs)} at a time.`,
     "Load can cause extra elections, slow responses, and messages that arrive before a replica's hello. The report " +
-    "gives no advice on problems that the load can explain.",
+      "gives no advice on problems that the load can explain.",
     "Repeat the run with less load, or run “keelson course steps”. Parallel runs and replicas that busy-wait add load.",
   ].join("\n");
   return { totalMs, longestMs, text };

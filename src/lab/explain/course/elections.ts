@@ -12,7 +12,7 @@ import {
   partitionMoment,
   possibleVoters,
 } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, requestLabel, putMoment } from "./replication.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, putMoment, requestLabel } from "./replication.ts";
 
 /** Finds the first leader that cannot have received votes from a majority. */
 export function minorityLeader(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
@@ -77,7 +77,8 @@ export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding 
     return {
       kind: "double-vote",
       title: `Term ${first.term} had two leaders`,
-      proof: `Both had requested votes in that term. ${first.leader} started sending AppendEntries at ` +
+      proof:
+        `Both had requested votes in that term. ${first.leader} started sending AppendEntries at ` +
         `${seconds(first.from)}, and ${second.leader} at ${seconds(second.from)}.`,
       steps: [leadershipMoment(first), { ...leadershipMoment(second), isBroken: true }],
       evidence: "Each leader needed a majority, and any two majorities have a replica in common.",
@@ -148,7 +149,8 @@ function ledWithoutElection(
   if (term === undefined || before?.term === undefined || term <= before.term) return undefined;
   const lastCampaign = campaigns.findLast((each) => each.from === leader && each.event < event);
   if (lastCampaign === undefined || lastCampaign !== before.campaign) return undefined;
-  const text = `${leader} started sending AppendEntries in term ${term} at ${seconds(leadership.from)}, without requesting ` +
+  const text =
+    `${leader} started sending AppendEntries in term ${term} at ${seconds(leadership.from)}, without requesting ` +
     "votes in that term.";
   return {
     kind: "no-step-down",
@@ -221,7 +223,8 @@ export function outdatedLeader(
         vote && { event: vote.event, name: "Vote", text: voted ?? "" },
         { event, name: "New leader", text, isBroken: true },
       ],
-      evidence: voted ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
+      evidence:
+        voted ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
       candidates: ["commit-quorum", "election-quorum"],
     };
   }

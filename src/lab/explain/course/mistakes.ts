@@ -24,14 +24,16 @@ export const MISTAKES = {
     mistake: "a replica votes more than once in a term",
     step: "one-vote",
     check: "print the term and the candidate at every vote",
-    advice: "Remember the vote in votedFor, including a candidate's vote for itself, and clear it only when the term " +
+    advice:
+      "Remember the vote in votedFor, including a candidate's vote for itself, and clear it only when the term " +
       "increases (§5.2).",
   },
   "election-quorum": {
     mistake: "a candidate becomes the leader with votes from only a minority",
     step: "minority-loses late-vote",
     check: "print the voters when a candidate wins",
-    advice: "Become the leader only after a majority of all replicas has granted a vote in the current term, and count " +
+    advice:
+      "Become the leader only after a majority of all replicas has granted a vote in the current term, and count " +
       "each voter once (§5.2).",
   },
   "commit-quorum": {
@@ -102,7 +104,8 @@ export const MISTAKES = {
   "timer-not-reset": {
     mistake: "AppendEntries requests don't reset the election timer",
     step: "stable-leader",
-    check: "print the time since the last AppendEntries when an election starts, and see whether it is less than the " +
+    check:
+      "print the time since the last AppendEntries when an election starts, and see whether it is less than the " +
       "timeout",
     advice: "Reset the election timer on every AppendEntries request or heartbeat from the current leader (§5.2).",
   },
@@ -133,7 +136,8 @@ export const MISTAKES = {
   "no-election": {
     mistake: "the election timer does not fire, or fires too late",
     step: "re-elect",
-    check: "print each election timeout: the timer must fire even if no datagram arrives, and rejecting a vote request " +
+    check:
+      "print each election timeout: the timer must fire even if no datagram arrives, and rejecting a vote request " +
       "must not reset it",
     advice:
       "Start an election if you hear from no leader within the election timeout, and start another if that " +

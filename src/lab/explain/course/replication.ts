@@ -66,7 +66,8 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
     proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, including the leader's.`,
     steps: [partitionMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
-      evidence: `At least one follower may have confirmed ${puts.length - alone} of the puts, so the leader seems to wait ` +
+      evidence:
+        `At least one follower may have confirmed ${puts.length - alone} of the puts, so the leader seems to wait ` +
         "for confirmations, but for too few.",
       candidates: ["answer-before-commit"],
     }),

@@ -59,7 +59,11 @@ export function needlessElections(
     title: `Followers started ${needless.length} elections while their leader was running`,
     proof: `Message loss does not explain these elections. A typical case: ${text}`,
     steps: [
-      { event: last.arrived, name: "Append", text: `${campaign.from} received AppendEntries from the leader ${last.from}.` },
+      {
+        event: last.arrived,
+        name: "Append",
+        text: `${campaign.from} received AppendEntries from the leader ${last.from}.`,
+      },
       { event: campaign.event, name: "Election", text, isBroken: true },
     ],
     replicas: [campaign.from, last.from],
@@ -113,7 +117,8 @@ export function blockingReceive(recording: Recording): RuleFinding | undefined {
   return {
     kind: "blocking-receive",
     title: "The replicas sent messages only after receiving one",
-    proof: `${text} After the first second, every message between replicas was sent within ${durationText(SHORT_MS)} ` +
+    proof:
+      `${text} After the first second, every message between replicas was sent within ${durationText(SHORT_MS)} ` +
       "after its sender received a message.",
     steps: [{ event: woken.event, name: "Woken", text, isBroken: true }],
     evidence: "Heartbeat and election timers must fire even if no message arrives.",

@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { mostCommon, type RankedFinding, type RuleFinding } from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, lastSent, requestLabel, putMoment } from "./replication.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, lastSent, putMoment, requestLabel } from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
 
 export interface WrongGet {
@@ -103,7 +103,8 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   // A leader that is elected again inherits its own puts.
   const isInherited = (recording.inferredLane(answer.from).at(answer.at)?.event ?? 0) > lastSent(source);
   if (ok ? ok.from === answer.from : attempts.at(-1)?.to === answer.from && !isInherited) {
-    const evidence = "The same replica received or acknowledged the put, and a leader acknowledges a put when it commits.";
+    const evidence =
+      "The same replica received or acknowledged the put, and a leader acknowledges a put when it commits.";
     return { kind: "apply-before-commit", proof, steps, evidence, candidates: ["commit-stalled"] };
   }
   const evidence = "A majority may have stored the put, so it may be committed.";
