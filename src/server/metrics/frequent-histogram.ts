@@ -1,5 +1,6 @@
 // A histogram for events that are as frequent as requests: an observation takes a few nanoseconds here, and 700 in
 // prom-client.
+import { isDeepStrictEqual } from "node:util";
 import type { Metric, Registry } from "prom-client";
 
 type Labels = Readonly<Record<string, string>>;
@@ -49,8 +50,10 @@ export class FrequentHistogram {
     registry.registerMetric(this as unknown as Metric); // a registry uses only `name` and `get` of a metric
   }
 
-  /** Creates a series. Call it only once for each set of labels. */
+  /** Returns the series with these labels, and creates it if necessary. Keep the result, because the lookup is slow. */
   series(labels: Labels): Series {
+    const existing = this.#series.find((one) => isDeepStrictEqual(one.labels, labels));
+    if (existing !== undefined) return existing;
     const series = new CountedSeries(labels, this.#options.buckets);
     this.#series.push(series);
     return series;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
+import { fetchText } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -45,6 +46,9 @@ test("metrics count leases, watch events, compactions and RPCs", async () => {
   assert.equal(await own("etcd_debugging_mvcc_db_compaction_keys_total"), 3);
   assert.equal(await own("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count"), 1);
   assert.equal(await own("etcd_server_apply_duration_seconds_count", 'op="Put",success="true"'), 3);
+  // A revocation and an expiry have the same label, and Prometheus drops a repeated series.
+  const series = (await fetchText(member, "/metrics")).match(/^[^#\n].* /gm) ?? [];
+  assert.equal(new Set(series).size, series.length);
   assert.equal(await own("grpc_server_msg_sent_total", '"Put"'), 3);
   assert.ok((await own("grpc_server_msg_sent_total", 'grpc_method="Watch"')) >= 3);
   assert.ok((await own("grpc_server_msg_received_total", '"LeaseKeepAlive"')) >= 1);
