@@ -84,7 +84,8 @@ function parse(line: string): Command {
   const isRequest = name === "put" || name === "get";
   if (isRequest && args[min]?.startsWith("@") === false)
     throw new CommandError(`${usage}; quote a key or value that contains spaces`);
-  if (args.length < min || args.length > max) throw new CommandError(usage);
+  const lacksArgument = isRequest && args.length === min && /\s@(?:leader|\d{1,4})\s*$/.test(line);
+  if (lacksArgument || args.length < min || args.length > max) throw new CommandError(usage);
   return { name, args };
 }
 

@@ -1,6 +1,6 @@
 // The shell's `put` and `get`: choosing a replica, following redirects, retrying, and describing the outcome.
 import { durationText, listText } from "../../lab/explain/index.ts";
-import { type CourseAddress, NO_LEADER } from "../protocol.ts";
+import type { CourseAddress } from "../protocol.ts";
 import type { Script } from "../steps/attempt.ts";
 import type { Operation, SentRequest } from "./shell-client.ts";
 import { CommandError, type ShellWorld } from "./shell-world.ts";
@@ -33,9 +33,9 @@ export function* requestUntilOk(world: ShellWorld, operation: Operation): Script
     const request = world.client.send(operation, to, world.clock.now);
     sent.push(request);
     const isSettled = () => isOver() || request.answer !== undefined || !world.fleet.isRunning(to);
-    // Each copy of a put may take effect, so an unanswered put is retried only if an election may have lost it.
-    const hasNewLeader = () => world.leader !== leader && world.leader !== NO_LEADER;
-    if (operation.type === "put") yield* world.until(() => isSettled() || hasNewLeader());
+    // Each copy of a put may take effect, so an unanswered put is retried only if there is a better place to send it.
+    const canRetry = () => targetsOf(world).includes(world.leader) && (world.leader !== to || world.leader !== leader);
+    if (operation.type === "put") yield* world.until(() => isSettled() || canRetry());
     yield* world.until(isSettled, SILENCE_MS);
     if (sent.length > 1) yield* world.until(isOver, BACKOFF_MS);
   }
@@ -47,15 +47,20 @@ export function* requestUntilOk(world: ShellWorld, operation: Operation): Script
   throw unfinished(operation, `no "ok" within ${durationText(elapsedMs())} (${cause})`);
 }
 
+/** Returns the replicas that are worth asking: the running ones, except for the minority side of a partition. */
+function targetsOf(world: ShellWorld): readonly CourseAddress[] {
+  return connectedMajority(world) ?? world.fleet.listening();
+}
+
 function connectedMajority(world: ShellWorld): readonly CourseAddress[] | undefined {
   const listening = world.fleet.listening();
   const sides = world.sides.map((side) => listening.filter((id) => side.includes(id)));
   return sides.find((side) => world.isMajority(side));
 }
 
-/** Follows the last redirect, or tries the replicas in order. Skips dead replicas, and the minority of a partition. */
+/** Follows the last redirect. Otherwise tries the leader, or the replicas in order. */
 function nextTarget(world: ShellWorld, last: SentRequest | undefined): CourseAddress | undefined {
-  const targets = connectedMajority(world) ?? world.fleet.listening();
+  const targets = targetsOf(world);
   if (last === undefined) return targets[0];
   const suggested = last.answer?.type === "redirect" ? last.answer.leader : world.leader;
   if (suggested !== last.to && targets.includes(suggested)) return suggested;
@@ -81,7 +86,7 @@ function responseText({ to, answer }: SentRequest): string {
   return answer.type === "redirect" ? `${to} redirected to ${answer.leader}` : `${to} responded with "${answer.type}"`;
 }
 
-/** Even a put that was redirected is indeterminate, because the next leader may commit its entry. */
+/** The error for a timeout. A put is indeterminate, because any leader that received it may have logged it. */
 function unfinished({ type }: Operation, reason: string): CommandError {
   if (type === "get") return new CommandError(`get failed: ${reason}`);
   return new CommandError(`indeterminate: ${reason}; the put may or may not take effect`);

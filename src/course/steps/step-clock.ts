@@ -14,8 +14,8 @@ export const STALLED_SHARE_MAX = 0.2;
 export class StepClock {
   #now = 0;
   #stalledMs = 0;
-  /** The full length of each gap between two calls that included a stall. */
-  readonly #gapsMs: number[] = [];
+  /** For each call of `watchStalls`, the longest gap between two calls that has included a stall since then. */
+  readonly #watches: { longestGapMs: number }[] = [];
 
   /** The time since the replicas started, as recorded in the trace. */
   get now(): number {
@@ -31,7 +31,7 @@ export class StepClock {
     const gapMs = now - this.#now;
     if (gapMs > GAP_MS_MAX) {
       this.#stalledMs += gapMs - GAP_MS_MAX;
-      this.#gapsMs.push(gapMs);
+      for (const watch of this.#watches) watch.longestGapMs = Math.max(watch.longestGapMs, gapMs);
     }
     this.#now = now;
   }
@@ -42,10 +42,10 @@ export class StepClock {
    */
   watchStalls(toleratedMs: number): () => boolean {
     const { now, stalledMs } = this;
-    const earlierGaps = this.#gapsMs.length;
+    const watch = { longestGapMs: 0 };
+    this.#watches.push(watch);
     return () =>
-      this.#stalledMs - stalledMs > (this.#now - now) * STALLED_SHARE_MAX ||
-      this.#gapsMs.slice(earlierGaps).some((gapMs) => gapMs > toleratedMs);
+      this.#stalledMs - stalledMs > (this.#now - now) * STALLED_SHARE_MAX || watch.longestGapMs > toleratedMs;
   }
 
   /** Returns a function that gives the time since this call, without stalls. */

@@ -48,7 +48,7 @@ test("a failed course run is explained by its first cause, and guessed advice is
   assert.equal(plainText(told?.title ?? []), "0000 acknowledged a put before a majority had confirmed it");
   assert.deepEqual(told?.steps.map(lineOf), [
     "2.000 A partition cut 0000 off from the majority.",
-    "3.002 0000 acknowledged the put #M001 at 3.002 s, when only 0001 can have confirmed it.",
+    "3.002 0000 acknowledged the put #M001 at 3.002 s, when only 0001 could have confirmed it.",
     "6.002 0002 answered the get #M002 at 6.002 s with an empty value.",
   ]);
   assert.deepEqual(

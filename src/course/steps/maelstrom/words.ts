@@ -25,8 +25,6 @@ const GLOSSARY: readonly (readonly [course: RegExp, maelstrom: string])[] = [
   [/\blast named\b/g, "last followed"],
   [/\bnamed (none|it\b(?!self))/g, "followed $1"],
   [/\bnamed itself as the leader, but the other replica did not\b/g, "acted as the leader, but had no follower"],
-  [/\bput gets into\b/g, "append gets to"],
-  [/\bclient put\b/g, "client wrote"],
   [/\b(was|were|never|been) put\b/g, "$1 written"],
   [GET_AS_REQUEST, "read$1$2"],
   [/\bGets\b/g, "Reads"],

@@ -51,7 +51,7 @@ export function stallsOf(recording: Recording, leaderships: readonly LeadershipS
   );
   if (delays.length > 0) return delays;
   const lateStart = lacksGets ? lateFirstPut(recording) : undefined;
-  if (lateStart !== undefined) return [lateStart];
+  if (lateStart !== undefined) return [lateStart, ...rules.map((rule) => ({ ...rule, failedRequests: 0 }))];
   return (ranked.length > 0 ? ranked : rules).map((stall) => ({ ...stall, failedRequests: 0 }));
 }
 
