@@ -101,7 +101,8 @@ function store(keys: readonly string[]): { readonly calls: MemberCalls; read: nu
 test("the key tree collapses large groups, and loads about 100 rows at a time", async () => {
   const many = Array.from({ length: 5000 }, (_, number) => `carts/${number}`);
   const flat = Array.from({ length: 300 }, (_, number) => `metric-${String(number).padStart(3, "0")}`);
-  const { calls, ...counted } = store([...many, "config/a", "config/b", "alone", "dir/", ...flat]);
+  const counted = store([...many, "config/a", "config/b", "alone", "dir/", ...flat]);
+  const { calls } = counted;
   const top = await readLevel(calls, "");
   const rows = top.rows.map((row) => (row.type === "group" ? `${row.prefix} ${row.count}` : row.key));
   assert.deepEqual(rows.slice(0, 5), ["alone", "carts/ 5000", "config/ 2", "dir/", "metric-000"]);

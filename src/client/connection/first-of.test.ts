@@ -33,8 +33,9 @@ test("firstOf reports errors in attempt order when all attempts fail or the sign
     () =>
       Promise.reject(new Error(text));
   const textsOf = (error: unknown): unknown[] => (error as AggregateError).errors.map((one) => one?.message);
-  await firstOf([failing("a"), failing("b")], { delayMs: 1, signal: never }).catch((error: unknown) => {
+  await assert.rejects(firstOf([failing("a"), failing("b")], { delayMs: 1, signal: never }), (error) => {
     assert.deepEqual(textsOf(error), ["a", "b"]);
+    return true;
   });
   const hanging: Try<ReturnType<typeof result>> = () => new Promise(() => {});
   const over = new AbortController();
@@ -42,7 +43,8 @@ test("firstOf reports errors in attempt order when all attempts fail or the sign
     setImmediate(() => over.abort());
     throw new Error("c");
   };
-  await firstOf([hanging, last], { delayMs: 1, signal: over.signal }).catch((error: unknown) => {
+  await assert.rejects(firstOf([hanging, last], { delayMs: 1, signal: over.signal }), (error) => {
     assert.deepEqual(textsOf(error), [undefined, "c"]);
+    return true;
   });
 });

@@ -235,7 +235,7 @@ test("closing a watcher that is waiting for events ends it without an error", as
   assert.deepEqual(await revisions(watcher, 1), []);
 });
 
-test("a slow watch consumer receives all events of a 20 MB backlog", async () => {
+test("a watcher receives all events of a 20 MB burst", async () => {
   const value = new Uint8Array(100_000);
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 1n } });

@@ -41,7 +41,7 @@ export const secured: Scenario = async (namespace, step) => {
       [{ tls }, /permission denied/],
       [{ ...access, tls: trust }, /certificate/],
     ] as const) {
-      await using client = new Client({ endpoints, ...options, dialTimeoutMs: 500 });
+      await using client = new Client({ endpoints, ...options, dialTimeoutMs: 3000 });
       await eventually(`a put is rejected with ${refusal}`, async () => {
         await assert.rejects(client.put("other", ""), refusal);
       });

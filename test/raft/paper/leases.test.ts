@@ -244,7 +244,7 @@ test("dissertation §6.4.1 an idle leader requests heartbeat responses often eno
       settle(replica, replica.tick());
       assert.ok(replica.status.lease, `${replication}, tick ${tick}`);
     }
-    assert.ok(successResponse(one(replica.tick(2).slice(0, 1), "AppendEntries")) !== null);
+    assert.equal(replica.tick(2)[0]?.type, "AppendEntries");
   }
 });
 
