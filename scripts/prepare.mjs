@@ -1,6 +1,7 @@
-// npm runs this after installing the dependencies of a clone, and before packing a git dependency: `npm install
-// git+https://...`. Only the second needs dist/. npm copies a git dependency to a directory of its own, so there the
-// command was typed outside the package. Plain JavaScript for Node 18, because it runs under the user's Node.
+// npm runs this script after installing the dependencies of a clone, and before packing a git dependency (`npm install
+// git+https://...`). Only a git dependency needs dist/. npm builds it in a temporary directory, so we can recognize
+// that case by INIT_CWD being outside the package.
+// This file is plain JavaScript for Node 18, because it runs with the user's Node version.
 import { execSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";

@@ -21,7 +21,10 @@ function wantedStamp() {
   return `${createHash("sha256").update(lock).digest("hex")} ${NODE_VERSION} ${process.platform} ${process.arch}\n`;
 }
 
-/** Undefined if a package is missing, whatever the stamp says: another npm command may have removed it. */
+/**
+ * Returns the stamp of the last installation, or undefined if a package is missing, for example because another npm
+ * command removed it.
+ */
 function installedStamp() {
   const { dependencies, devDependencies } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
   const names = Object.keys({ ...dependencies, ...devDependencies });

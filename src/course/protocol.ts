@@ -4,7 +4,7 @@
 import { JsonError, parseJsonInput } from "../base/index.ts";
 import type { JsonValue } from "../lab/trace/index.ts";
 
-/** What JSON.parse gives for an object. */
+/** A parsed JSON object. */
 export type JsonObject = { readonly [field: string]: JsonValue | undefined };
 
 /** Four upper-case hex digits: a replica ("0000", "0001", …) or a client (from "0015" on with five replicas). */
@@ -16,13 +16,13 @@ export const BROADCAST: CourseAddress = "FFFF";
 /** `leader` when no leader is known; the same text as BROADCAST. */
 export const NO_LEADER: CourseAddress = "FFFF";
 
-/** The world has this many clients, however many replicas there are. */
+/** The number of clients, which does not depend on the number of replicas. */
 const CLIENT_COUNT = 8;
 
 /** An error message quotes this many characters on each side of a syntax error. */
 const ERROR_CONTEXT_LENGTH = 36;
 
-/** Fields that every message carries. Messages between replicas may carry any others beside them, and any `type`. */
+/** Fields that every message carries. Messages between replicas may have additional fields and any `type`. */
 export interface Envelope {
   readonly src: CourseAddress;
   readonly dst: CourseAddress;
@@ -39,7 +39,7 @@ export interface HelloDatagram extends Envelope {
 /** A client asks for the value of a key. */
 export interface GetDatagram extends Envelope {
   readonly type: "get";
-  /** Names this attempt; 16 characters of A-Z and 0-9. A retry has a new one. */
+  /** The message ID: 16 characters from A-Z and 0-9. Each retry has a new ID. */
   readonly MID: string;
   readonly key: string;
 }
@@ -52,17 +52,17 @@ export interface PutDatagram extends Envelope {
   readonly value: string;
 }
 
-/** What a client sends to a replica. */
+/** A client request. */
 export type RequestDatagram = GetDatagram | PutDatagram;
 
-/** A replica's answer to a client: done (with `value` if it was a get), failed, or "ask `leader` instead". */
+/** A response to a client: success (with `value` for a get), failure, or a redirect to `leader`. */
 export interface AnswerDatagram extends Envelope {
   readonly type: "ok" | "fail" | "redirect";
   readonly MID: string;
   readonly value?: string;
 }
 
-/** A message of a replica to another replica, or to all others; everything but the envelope is theirs. */
+/** A unicast or broadcast message between replicas. The protocol specifies only its envelope. */
 export type PeerDatagram = Envelope & JsonObject;
 
 /**
@@ -80,7 +80,7 @@ export function replicaIds(count: number): CourseAddress[] {
   return Array.from({ length: count }, (_, at) => address(at));
 }
 
-/** The ids of the clients beside `replicas` replicas: they start at replicas + 16. */
+/** Returns the client IDs for a cluster of the given size. They start at `replicas` + 16. */
 export function clientIds(replicas: number): CourseAddress[] {
   return Array.from({ length: CLIENT_COUNT }, (_, at) => address(replicas + 16 + at));
 }
@@ -90,20 +90,20 @@ export function isAddress(value: unknown): value is CourseAddress {
   return typeof value === "string" && /^[0-9A-Fa-f]{4}$/.test(value);
 }
 
-/** Whether an id is a client's, in a world of `replicas` replicas. */
+/** Whether `id` identifies a client, given the number of replicas. */
 export function isClientId(id: CourseAddress, replicas: number): boolean {
   const number = Number.parseInt(id, 16);
   return number >= replicas + 16 && number < replicas + 16 + CLIENT_COUNT;
 }
 
-/** Whether an id is a replica's, in a world of `replicas` replicas. */
+/** Whether `id` identifies a replica, given the number of replicas. */
 export function isReplicaId(id: CourseAddress, replicas: number): boolean {
   return Number.parseInt(id, 16) < replicas;
 }
 
 /**
- * Reads one datagram of the replica `from` in a world of `replicas` replicas, and judges it by the rules of the
- * protocol. Never throws: what breaks a rule comes back as `incorrect` with the reason.
+ * Parses and validates a datagram sent by the replica `from`. `replicas` is the cluster size. Never throws: a protocol
+ * violation is returned as `incorrect`, with the reason.
  */
 export function parseDatagram(
   text: string,
@@ -121,7 +121,7 @@ export function parseDatagram(
   return incorrect(`text after the JSON object: ${excerpt(rest)}`);
 }
 
-/** As parseDatagram, for a message that is already a value: what in-process replicas send. */
+/** Like parseDatagram, but for an already parsed message from an in-process replica. */
 export function parseMessage(
   value: JsonValue,
   { from, replicas }: { from: CourseAddress; replicas: number },
@@ -169,14 +169,14 @@ function parseAnswer(
 }
 
 /**
- * Converts a field to a string. Other types are tolerated: nothing reads the `value` in a put's answer, and replicas
- * may number their types.
+ * Converts a field to a string. Other types are tolerated: nothing reads the `value` in a put's response, and replicas
+ * may use numeric message types.
  */
 function textOf(value: JsonValue): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** The value of a JSON text, or undefined if it is none. */
+/** Parses JSON. Returns undefined if the text is invalid. */
 export function parseJson(text: string): JsonValue | undefined {
   try {
     return parseJsonInput(text) as JsonValue;
@@ -200,15 +200,15 @@ export function locateJsonError(text: string): { readonly reason: string; readon
 }
 
 /**
- * Python's json module writes and reads three numbers that JSON does not have. Only the copy that is judged here loses
- * them.
+ * Replaces NaN, Infinity and -Infinity with null. Python's json module supports them, although they are not valid JSON.
+ * This affects only validation; the datagram is forwarded unchanged.
  */
 function withoutPythonNumbers(text: string): string {
   const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\bInfinity\b|\bNaN\b/gs;
   return text.replace(stringOrNumber, (found) => (found.startsWith('"') ? found : "null"));
 }
 
-/** The text up to the end of the object that it begins with, if it does. */
+/** Returns the text up to the closing brace of the first object, or undefined if there is no complete object. */
 function firstObject(text: string): string | undefined {
   let depth = 0;
   for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/gs)) {
@@ -218,7 +218,7 @@ function firstObject(text: string): string | undefined {
   return undefined;
 }
 
-/** Whether a value is an object, and no list. */
+/** Whether a value is an object other than null or an array. */
 export function isObject(value: JsonValue): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,4 +1,4 @@
-// The command as a user types it: exit statuses, messages, files, and what happens on Ctrl-C.
+// End-to-end tests of `keelson course`: exit statuses, messages, output files and Ctrl-C.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -79,7 +79,7 @@ test("every problem of a config is a line of its own, exit status 2", () => {
 
 test("runs, reports, traces: all is written, and a failing run gives exit status 1", async () => {
   const out = path.join(directory, "runs");
-  // What a killed runner left behind does not stand in the way, even when another process has its id by now.
+  // A killed runner's stale PID file must not block the run, even if the PID has been reused.
   for (const [run, claim] of [
     ["short-5", "99999999 1"],
     ["short-6", `${process.pid} 1`],
@@ -119,7 +119,7 @@ test("runs, reports, traces: all is written, and a failing run gives exit status
     assert.ok(existsSync(path.join(out, "short-5", file)), file);
   assert.ok(!existsSync(path.join(out, "short-5", "running.pid")));
 
-  // This replica answers before others have confirmed; the command beneath shows it, as printed.
+  // This replica responds before replication is confirmed. Check that the suggested log command works as printed.
   const [, see = ""] = /^see: (.*)$/m.exec(passed.stdout) ?? [];
   const shown = spawnSync("/bin/sh", ["-c", see], { encoding: "utf8" });
   assert.deepEqual({ status: shown.status, stderr: shown.stderr }, { status: 0, stderr: "" }, see);

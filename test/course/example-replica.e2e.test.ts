@@ -1,4 +1,5 @@
-// examples/replica as processes, in all steps and in two configs. They run side by side, because they mostly wait.
+// Runs examples/replica as real processes in all steps and two configs. The tests are mostly idle, so they run in
+// parallel.
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -27,7 +28,7 @@ describe("the example replica", { concurrency: 2, timeout: TIMEOUT_MS }, () => {
     const cwd = temporaryDirectory();
     const stdout = await course(["steps", "--report=json=report.json"], cwd);
     const steps: JudgedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
-    // A busy machine may keep a race from being staged.
+    // On a busy machine, timing-dependent scenarios may not occur.
     assert.ok(steps.filter(({ verdict }) => verdict === "passed").length > steps.length / 2, stdout);
     const sizes = globSync(path.join(cwd, "runs/*/*/trace.jsonl")).flatMap(
       (file) => readFileSync(file, "utf8").match(/(?<="bytes":)\d+/g) ?? [],

@@ -1,4 +1,4 @@
-// examples/replica stands alone, and its comments and README name only what exists.
+// Checks that examples/replica is self-contained, and that its comments and README refer to existing steps and files.
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";

@@ -1,4 +1,4 @@
-// Replicas with one fault each, in virtual time: each must get the right verdict, and none may hang the run.
+// Replicas with one bug each, in virtual time: each must get the right verdict, and none may hang the run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseConfig, type RunResult, runVirtually } from "../../src/course/runner/index.ts";

@@ -1,4 +1,4 @@
-// Probes and the verdict at the end of a trace, in virtual time.
+// Tests the probes (which re-read keys after a run with wrong gets) and the trace's final verdict, in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseConfig, runVirtually } from "../../src/course/runner/index.ts";

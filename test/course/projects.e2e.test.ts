@@ -11,7 +11,7 @@ import { configText } from "./runs.ts";
 
 const ROOT = path.join(import.meta.dirname, "../..");
 
-/** Notes its id in a file that the project has too, and exits: one line shows where and how it was started. */
+/** A replica that appends its ID to a project file, prints its working directory and exits. */
 const REPLICA = `import os, sys
 with open("data/started", "a") as file: file.write(sys.argv[2] + "\\n")
 sys.exit("started in " + os.path.basename(os.getcwd()))
@@ -72,13 +72,13 @@ function makeProject(): string {
   writeFileSync(path.join(project, "mymod/__main__.py"), REPLICA);
   writeFileSync(path.join(project, "data/started"), "");
   writeFileSync(path.join(project, "3700kvstore"), '#!/bin/sh\npython3 mymod/__main__.py "$@"\n', { mode: 0o755 });
-  // The run ends when the last replica has exited, long before a client asks.
+  // The run ends when the last replica has exited, long before the first client request.
   writeFileSync(path.join(project, "short.json"), configText({ seed: 1, start_wait: 60 }));
   symlinkSync(path.join(ROOT, "run"), path.join(project, "run"));
   return project;
 }
 
-/** The standard output, followed by the errors. */
+/** Runs a command, and returns its stdout followed by its stderr. */
 function run(cwd: string, [program = "", ...args]: readonly string[]): Promise<string> {
   return new Promise((resolve) => execFile(program, args, { cwd }, (_, stdout, stderr) => resolve(stdout + stderr)));
 }

@@ -1,5 +1,5 @@
-// The real course replica under the real runner, in virtual time: the 17 configs, and worlds that are harsher than
-// they.
+// The real course replica under the real runner, in virtual time: the 17 configs, and random configs with more
+// severe faults.
 //
 //   KEELSON_SEED=17       runs one seed of each
 //   KEELSON_SEEDS=1..500  runs a range instead of the default ones
@@ -64,8 +64,8 @@ for (const [what, kills] of [
 }
 
 /**
- * A config of the course, judged as on its page. A perfect system fails "gets generated" now and then, as the page
- * explains.
+ * Checks a run against the course's grading criteria. Ignores "gets generated", which even a correct replica
+ * occasionally fails.
  */
 function judgeConfig({ name, drops, tests }: CourseConfig, result: RunResult): void {
   assert.deepEqual(
@@ -82,7 +82,7 @@ function judgeConfig({ name, drops, tests }: CourseConfig, result: RunResult): v
   assert.ok(unanswered(result) <= killed);
 }
 
-/** The floor of messages and the supply of gets are the course's notions; what holds here is correctness. */
+/** Checks correctness only. The minimum message count and "gets generated" apply only to the course's own configs. */
 function judgeHarshWorld(result: RunResult, { kills }: { kills: Kills }): void {
   assert.deepEqual(
     failedChecks(result).filter((check) => !/^(message floor|gets generated)/.test(check)),
@@ -105,7 +105,7 @@ function configOf(text: string, file: string): CourseConfig {
   return result.config;
 }
 
-/** Names the seed in whatever goes wrong. */
+/** Adds the seed and a replay command to any error that the callback throws. */
 function explain({ name, seed }: { name: string; seed: string }, judge: () => void): void {
   try {
     judge();

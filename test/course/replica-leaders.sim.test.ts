@@ -1,4 +1,4 @@
-// Answers to clients when leaders die, or are deposed, cut off or paused.
+// Tests the course replica's client responses when leaders crash, or are deposed, partitioned or paused.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { courseSettings } from "../../src/course/replica/settings.ts";
@@ -7,7 +7,7 @@ import { elected, minute, successor } from "./virtual/elected.ts";
 
 const { handOverMs, doubtMs, noticesUnderLoss } = courseSettings;
 
-/** A client at one of the others, whose waiting makes an election come soon. */
+/** Sends a request to a follower, so that it notices the missing leader and starts an election sooner. */
 function missLeader(cluster: Cluster, id: string): void {
   cluster.get(id, { key: "anything", MID: `${id} misses a leader at ${cluster.now}` });
 }
@@ -87,7 +87,7 @@ test("a new leader that cannot reach who knows leaves an old put in doubt; only 
     cluster.put(leader, { key: "K", value: "1", MID: "old" });
     cluster.run(20);
     assert.equal(cluster.answersTo("old").length, answered ? 1 : 0);
-    // The dead leader's only witness is cut off.
+    // Isolate the only follower that knows whether the old leader responded to the put.
     const witness = cluster.sent.findLast(({ type }) => type === "Answered")?.dst ?? followers[0] ?? "";
     cluster.kill(leader);
     cluster.isLost = ({ src, dst }) => src === witness || dst === witness;
@@ -264,8 +264,8 @@ test("a proof that a leader asked for before a put was committed does not count 
   cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
   for (const MID of ["first", "second"]) cluster.put(leader, { key: MID, value: "1", MID });
   cluster.run(300);
-  // The first put is committed. The lease has expired, so its answer needs a proof, for which the leader now asks two
-  // followers.
+  // The first put commits. The lease has expired, so before responding, the leader asks two followers to confirm its
+  // leadership.
   cluster.release(({ matchIndex }) => matchIndex === first);
   // They confirm it, and acknowledge the second put. Both messages wait in the socket of the paused leader.
   cluster.pause(leader);

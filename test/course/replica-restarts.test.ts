@@ -1,4 +1,4 @@
-// Replicas that start again with what they saved.
+// Tests course replicas that restart from their persisted state.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { elected, minute } from "./virtual/elected.ts";

@@ -23,7 +23,7 @@ test("a first start is a first start, however late it comes: the replica votes a
   cluster.run(3_000);
   const leader = cluster.leader();
   const punctual = ["0000", "0001", "0002"].filter((id) => id !== leader);
-  // The majority needs those that came late.
+  // Kill two replicas, so that a majority requires the late ones.
   for (const id of punctual.slice(0, 2)) cluster.kill(id);
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
   cluster.run(1_000);

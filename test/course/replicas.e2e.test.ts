@@ -135,8 +135,8 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
   test("a restarted replica finds what it kept in KEELSON_STATE_DIR", () => {
     const { result, failed } = outcome("restart");
     assert.equal(result.statistics.restarted, 1);
-    // Puts that it had kept but not yet acknowledged when it was killed may show in gets: incorrect, though
-    // linearizable.
+    // A get may return a put that was persisted but not acknowledged before the kill. The course counts that as
+    // incorrect, although it is linearizable.
     assert.ok(!failed.includes("linearizable"));
     assert.ok(result.operations.some(({ invokedAt, outcome }) => invokedAt > 8000 && outcome === "ok"));
   });

@@ -1,4 +1,4 @@
-// Short runs of small replicas for the tests: many side by side, because most of their time is waiting.
+// Test helpers for short runs of small replicas. The runs are mostly idle, so several execute in parallel.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -6,10 +6,10 @@ import { parseConfig, type RunResult, resolveReplica, runCampaign } from "../../
 import { eventually } from "../support/eventually.ts";
 import type { Fault } from "./replicas/faulty.ts";
 
-/** A run to be made: of a replica with a fault, or of any other, and what its config has beside the usual. */
+/** A test case: an injected bug or a replica command, with optional config overrides. */
 export type Case = ({ readonly fault: Fault } | { readonly replica: string }) & { readonly config?: object };
 
-/** What a case gave. */
+/** The result of a test case. */
 export interface CaseResult {
   readonly result: RunResult;
   /** Names of the checks that failed. */
@@ -28,18 +28,18 @@ const BENCHMARKS = {
   median_latency: [1, 2, 3],
 };
 
-/** The command of a replica with a fault. */
+/** Returns the command that starts a replica with the given injected bug. */
 export function faulty(fault: Fault): string {
   return `"${process.execPath}" "${FAULTY}" ${fault}`;
 }
 
-/** A config's text: the usual one, changed by `settings`. */
+/** Returns the default test config as JSON, with `settings` as overrides. */
 export function configText(settings: object = {}): string {
   const tests = { benchmarks: BENCHMARKS, maximum_get_generation_fail_fraction: 1 };
   return JSON.stringify({ ...USUAL, tests, ...settings });
 }
 
-/** Makes all runs, some side by side, and gives their results by the cases' names. */
+/** Runs all cases, four at a time. Returns a function that looks up a result by case name. */
 export async function runCases<Name extends string>(
   cases: Readonly<Record<Name, Case>>,
   { seed, directory }: { seed: string; directory: string },

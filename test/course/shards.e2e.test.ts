@@ -1,4 +1,4 @@
-// `keelson course --shard` and `keelson merge` as a teacher types them, with real replicas and a real kill -9.
+// End-to-end tests of `keelson course --shard` and `keelson merge`, with real replicas and kill -9.
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";

@@ -4,7 +4,10 @@ import { isJudged, protocolOf, type Step, type StepResult } from "../../course/s
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import { paintFor, StatusLines, wantsColors, writeStdout } from "../../platform/terminal/index.ts";
 
-/** Prints each result as it comes, and on a terminal what the current step is doing. Call `close` at the end. */
+/**
+ * Prints each step's result as it arrives. On a terminal, also shows the current step's progress. Call `close` when
+ * done.
+ */
 export class Checklist {
   readonly #steps: readonly Step[];
   readonly #status = new StatusLines(process.stderr);

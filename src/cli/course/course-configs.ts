@@ -1,4 +1,4 @@
-// The lookup and loading of the configs that a user names: files, the course's configs by name, or `all`.
+// Finds and loads the configs given on the command line: file paths, names of the course's configs, or `all`.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
@@ -32,8 +32,8 @@ export const COURSE_CONFIGS = [
 const CONFIGS = path.join(PACKAGE_ROOT, "configs");
 
 /**
- * The configs in the order of their names, each file once, each with a unique name. Throws ConfigError when one does
- * not exist or is wrong; warnings go to stderr.
+ * Loads the configs in the given order, skips duplicate files, and gives each config a unique name. Prints warnings to
+ * stderr. Throws ConfigError if a config is missing or invalid.
  */
 export function loadConfigs(names: readonly string[]): readonly LoadedCourseConfig[] {
   const files = names
@@ -43,7 +43,7 @@ export function loadConfigs(names: readonly string[]): readonly LoadedCourseConf
   return withUniqueNames(files.filter((_, at) => resolved.indexOf(resolved[at] ?? "") === at).map(load));
 }
 
-/** A file, or one of the course's configs by its name or by its usual path. */
+/** Resolves `name` to an existing file, or to a bundled config given as NAME or configs/NAME.json. */
 function configFile(name: string): string {
   if (existsSync(name)) return name;
   const own = path.join(CONFIGS, `${path.basename(name, ".json")}.json`);

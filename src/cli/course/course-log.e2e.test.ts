@@ -1,4 +1,4 @@
-// `keelson course log` as a user runs it: what it prints, where, and with which exit status.
+// End-to-end tests of the output and exit status of `keelson course log`.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

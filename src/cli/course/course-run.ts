@@ -1,4 +1,5 @@
-// `keelson course run`, which the file `run` in the package starts: flags and output of the course's own simulator.
+// `keelson course run`, which the package's `./run` script invokes. It has the same flags and output format as the
+// course's simulator.
 import path from "node:path";
 import { Command } from "commander";
 import { printableCopy } from "../../base/index.ts";
@@ -52,7 +53,7 @@ async function run(
   );
   const colors = wantsColors(process.stdout, process.env);
   endReplicasOnSignals();
-  // Standard output stays that of the course's simulator.
+  // Use stderr, so that stdout matches the course's simulator.
   if (replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const results: RunResult[] = [];
   let heading = "";
@@ -81,7 +82,7 @@ function createDisplay({ silence }: { readonly silence: boolean }): CourseDispla
     started() {},
     finished() {},
     observe(event) {
-      // The leader is named again after every message that named none.
+      // The same leader is reported again after any message with an unknown leader. Skip those repeats.
       if (event.type === "state" && event.role === "leader") {
         if (event.replica === leader) return;
         leader = event.replica;

@@ -1,5 +1,5 @@
-// One shard of `keelson course`, or a whole command that can resume: its runs, and the report that it rewrites after
-// each.
+// Implements --shard and --resume for `keelson course`. Selects the runs to execute, and rewrites the JSON report after
+// each run.
 import { readFileSync } from "node:fs";
 import { ShardRuns } from "../../course/report/index.ts";
 import { filesOfReplica, type LoadedCourseConfig, type RunResult } from "../../course/runner/index.ts";
@@ -19,7 +19,7 @@ export interface CourseShardFlags extends ShardFlags {
   readonly view?: boolean;
 }
 
-/** Refuses flags that contradict --shard or --resume. */
+/** Throws ConfigError if a flag conflicts with --shard or --resume. */
 export function requireShardable(flags: CourseShardFlags, configs: readonly LoadedCourseConfig[]): void {
   const { resume = false, report = [], view = false } = flags;
   const isShard = shardOf(flags) !== undefined;
@@ -34,7 +34,10 @@ export function requireShardable(flags: CourseShardFlags, configs: readonly Load
   if (isShard || resume) for (const loaded of configs) requireFirstSeed(loaded, flags);
 }
 
-/** The runs of the shard, with the results that --resume finds. Undefined without --shard and --resume. */
+/**
+ * Returns the shard's runs, including earlier results if --resume is set. Returns undefined if neither --shard nor
+ * --resume is set.
+ */
 export function openShard(
   flags: CourseShardFlags,
   { configs, replica }: { readonly configs: readonly LoadedCourseConfig[]; readonly replica: string },
@@ -69,7 +72,7 @@ function save(runs: ShardRuns, flags: CourseShardFlags): void {
   for (const file of jsonReportFiles(flags)) writeReportFile(file, runs.report);
 }
 
-/** A random seed would differ between shards, and after a restart. */
+/** Returns the first seed, which must be explicit: a random seed would differ between shards and after a restart. */
 function requireFirstSeed({ config }: LoadedCourseConfig, { seed = config.seed, shard }: CourseShardFlags): number {
   if (seed !== undefined) return seed;
   const flag = shard === undefined ? "--resume" : "--shard";

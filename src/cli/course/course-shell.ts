@@ -45,7 +45,7 @@ async function run({ replica, replicas, timeout, out }: ShellFlags): Promise<voi
   const { command, notice } = findReplica(replica, { isGraded: false });
   requireDirectory("--out", out);
   endReplicasOnSignals();
-  // A closed pipe ends this process before the remaining commands have run.
+  // If stdout is a closed pipe, the process exits before the remaining commands run, which counts as a failure.
   process.stdout.prependListener("error", noteFailure);
   const seed = String(randomInt(1_000_000_000));
   const directory = path.join(out, `shell-${seed}`);
@@ -90,7 +90,7 @@ function print({ status, text }: CommandResult): void {
   else writeStderr(`${text}\n`);
 }
 
-/** A failure affects the exit status only of a script. At a terminal, the user has already seen it. */
+/** Sets exit status 1 if the commands are piped. An interactive user has already seen the failure. */
 function noteFailure(): void {
   if (!process.stdin.isTTY) process.exitCode = 1;
 }

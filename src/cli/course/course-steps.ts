@@ -1,4 +1,4 @@
-// `keelson course steps`: tests a replica one rule at a time, in the order in which one builds Raft.
+// `keelson course steps`: tests a replica one rule at a time, in implementation order.
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
@@ -100,7 +100,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
-/** The named steps, in the order of the catalogue. Throws ConfigError for an unknown name. */
+/** Returns the named steps in catalogue order. Throws ConfigError for an unknown name. */
 function selectSteps(names: readonly string[], steps: readonly Step[]): readonly Step[] {
   const known = steps.map(({ name }) => name);
   const unknown = names.find((name) => name !== "all" && !known.includes(name));

@@ -1,4 +1,4 @@
-// `keelson course`: runs configs of the course with replicas in any language, and judges them.
+// `keelson course`: runs the course's test configs against a replica in any language, and grades the results.
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
@@ -130,7 +130,7 @@ export function printResults(results: readonly ReportedRun[]): void {
   writeStdout(`${text ?? none}\n`, { colors });
 }
 
-/** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */
+/** Sets the exit status. With --view, opens the trace viewer; otherwise prints the viewer command if a run failed. */
 export async function conclude(results: readonly ViewedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
@@ -175,7 +175,7 @@ export function endReplicasOnSignals(): void {
     process.once(signal, () => {
       killAllReplicas();
       writeStderr("\nkeelson: interrupted\n");
-      // With its handler gone, the signal ends the program, and the shell sees why.
+      // The handler has been removed, so re-raising the signal terminates the process with the usual exit status.
       process.kill(process.pid, signal);
     });
   }

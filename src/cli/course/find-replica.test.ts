@@ -6,7 +6,10 @@ import { ROOT } from "../../../test/support/repository.ts";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { findReplica } from "./find-replica.ts";
 
-/** Enters a new project. A number is the mode of a script, and a string is the target of a link. */
+/**
+ * Creates a project directory and changes into it. In `files`, a number is a script's mode and a string is a symlink
+ * target.
+ */
 function enter(files: Readonly<Record<string, number | string>>): void {
   process.chdir(temporaryDirectory());
   for (const [name, file] of Object.entries(files)) {

@@ -1,4 +1,4 @@
-// The choice of the replica under test: the one of --replica, or the program that the course expects in the project.
+// Selects the replica to test: the --replica command, or the default executable in the working directory.
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
 import path from "node:path";
 import { Option } from "commander";
@@ -24,13 +24,13 @@ export function replicaOption(): Option {
 /** The replica under test. */
 export interface FoundReplica {
   readonly command: ReplicaCommand;
-  /** A line to print before and after the results if Keelson's own replica stands in for a missing one. */
+  /** A line to print before and after the results if Keelson's own replica is used as a fallback. */
   readonly notice: string | undefined;
 }
 
 /**
- * Resolves and builds the replica that --replica has `given`, or the one in the working directory. Keelson's own stands
- * in only if that directory shows no sign of a replica, and the result isn't graded. Throws ConfigError.
+ * Resolves and builds the replica from --replica (`given`), or else the one in the working directory. Falls back to
+ * Keelson's own replica only if no file there looks like a replica and the run is not graded. Throws ConfigError.
  */
 export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
   const chosen = given ?? programOfProject();
@@ -40,7 +40,7 @@ export function findReplica(given: string | undefined, { isGraded }: { readonly 
   const { command } = result;
   if (realpathSync(command.program) !== realpathSync(OWN_REPLICA)) return { command, notice: undefined };
   const notice = "Using Keelson's own replica, because this directory has none. To use yours, pass --replica.";
-  // Our own is a shell script that finds its files by itself.
+  // Keelson's launcher script locates its own files, so it needs no project copy.
   return { command: { ...command, project: undefined }, notice: chosen === undefined ? notice : undefined };
 }
 

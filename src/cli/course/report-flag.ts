@@ -17,7 +17,7 @@ export function reportOption(): Option {
   return new Option("--report <format=file>", help).argParser(addReport);
 }
 
-/** Parses one more --report. */
+/** Parses a --report value and appends it to the earlier values. */
 export function addReport(text: string, earlier: readonly ReportRequest[] = []): readonly ReportRequest[] {
   const [format = "", ...rest] = text.split("=");
   const file = rest.join("=");

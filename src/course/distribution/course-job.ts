@@ -1,4 +1,4 @@
-// The tasks of a campaign over the course's configs.
+// Runs the course's configs as simulator tasks, one per config and seed.
 import { createHash } from "node:crypto";
 import {
   type CourseJob,

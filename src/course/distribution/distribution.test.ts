@@ -1,9 +1,9 @@
-// Distributions of made-up runs: quantiles, tiers, pass rates, and how they print.
+// Tests quantiles, tiers, pass rates and their formatting, using synthetic runs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { distributionsOf, formatDistributions, type RunSample } from "./index.ts";
 
-/** Run number `seed` of ten and more: as many messages as its seed times ten. */
+/** Returns a synthetic run whose message count is 10 times its seed. */
 function sample(seed: number, more: Partial<RunSample> = {}): RunSample {
   const values = { messages: seed * 10, failures: 0, duplicates: seed % 2, "hop median ms": 0.5 };
   return {

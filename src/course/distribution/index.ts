@@ -1,4 +1,4 @@
-// The distribution of a score: a config with many seeds in virtual time.
+// Computes score distributions by running a config with many seeds in virtual time.
 export { distributionsOf, type RunSample } from "../../lab/campaign/index.ts";
 export { prepareCourseJob } from "./course-job.ts";
 export { MemoryDisk } from "./memory-disk.ts";

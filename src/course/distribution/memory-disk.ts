@@ -1,7 +1,7 @@
 // An in-memory stand-in for a replica's state file, for restarts in virtual time.
 import type { CourseReplicaOptions, DurableState } from "../replica/index.ts";
 
-/** Keeps what a replica persists, the way the state file does. */
+/** Stores a replica's persistent state in memory, with the same semantics as the state file. */
 export class MemoryDisk {
   #state: DurableState = {};
 

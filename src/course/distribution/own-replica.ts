@@ -1,4 +1,4 @@
-// A run of Keelson's own replica in virtual time. It takes about a tenth of a second.
+// Runs Keelson's own replica in virtual time. A run takes about a tenth of a second.
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { CourseReplica, courseSettings } from "../replica/index.ts";
 import type { CourseConfig } from "../runner/config/config.ts";
@@ -6,7 +6,7 @@ import type { RunResult } from "../runner/result/result.ts";
 import { runVirtually, type VirtualReplicaFactory } from "../runner/virtual-host.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 
-/** One run, as a function of config and seed. `observe` receives every event. */
+/** Executes one run, which the config and seed fully determine. `observe` receives every event. */
 export function runOwnReplica(
   config: CourseConfig,
   { seed, observe }: { readonly seed: string; readonly observe?: (event: TraceEvent) => void },
@@ -15,7 +15,7 @@ export function runOwnReplica(
   return runVirtually({ config, seed, tickMs: courseSettings.raft.tickMs, makeReplica, ...(observe && { observe }) });
 }
 
-/** Replicas of one run; one that is restarted finds its disk again, as with the runner's state directories. */
+/** Returns a replica factory for one run. A restarted replica keeps its disk, like a real state directory. */
 function ownReplicas(): VirtualReplicaFactory {
   const disks = new Map<string, MemoryDisk>();
   return ({ id, others, seed, now }) => {

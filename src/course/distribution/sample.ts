@@ -1,11 +1,11 @@
-// The reduction of a course run to the sample that a campaign keeps.
+// Extracts the metrics of a course run for aggregation across seeds.
 
 import type { Measure, RunSample } from "../../lab/campaign/index.ts";
 import { failureReason } from "../report/summary.ts";
 import type { Metric, RunResult, Score } from "../runner/result/result.ts";
 import { failuresOf } from "../runner/result/scoring.ts";
 
-/** The measure that a graded metric shows as; `median_latency` is in seconds in configs, and in ms here. */
+/** The display name of each graded metric. `median_latency` is in seconds in configs, and in ms here. */
 const GRADED: Readonly<Record<Metric, Measure>> = {
   total_msgs: "messages",
   failures: "failures",
@@ -13,7 +13,7 @@ const GRADED: Readonly<Record<Metric, Measure>> = {
   median_latency: "hop median ms",
 };
 
-/** The sample of a finished run. */
+/** Returns the verdict, metrics and tiers of a finished run. */
 export function sampleOf(run: RunResult): RunSample {
   const { statistics, scores } = run;
   const hop = statistics.hopLatency.median;

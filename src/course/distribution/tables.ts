@@ -1,15 +1,15 @@
-// Distributions as text tables.
+// Formats score distributions as text tables.
 import Table from "cli-table3";
 import type { ConfigDistribution, MeasureDistribution } from "../../lab/campaign/index.ts";
 import { type Paint, paintFor, type Style } from "../../platform/terminal/index.ts";
 import { formatCount, formatMs, formatShare } from "../report/number-format.ts";
 
-/** More failed runs than this are only counted. */
+/** The maximum number of failed runs to list. */
 const FAILED_SHOWN = 10;
 
 const HEAD = ["", "min", "p10", "median", "p90", "max", "bonus", "full", "partial", "none", "worst"];
 
-/** A heading, a table and the failed seeds for each config. Several lines, ends without an end of line. */
+/** Formats a heading, a table and the failed seeds for each config, without a trailing newline. */
 export function formatDistributions(
   distributions: readonly ConfigDistribution[],
   { colors, replay }: { readonly colors: boolean; readonly replay: (config: string, seed: string) => string },

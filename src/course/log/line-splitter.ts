@@ -1,6 +1,6 @@
-// A splitter of a replica's output into lines of bounded length.
+// Splits a replica's output into lines of bounded length.
 
-/** A line longer than this is cut; the rest is counted, not kept. */
+/** Longer lines are truncated, with a note of how many characters were omitted. */
 export const LINE_CHARACTERS_MAX = 4000;
 
 /** State lines may be longer, because a truncated one can't be parsed. */

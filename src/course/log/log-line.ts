@@ -1,7 +1,7 @@
 // The line format of a run's merged log. Fixed columns suit tail and grep, and can be parsed back. See
 // docs/course/course-runner.md.
 
-/** A replica's role as the runner sees it: the leader is the one that the last message named. */
+/** A replica's role as observed by the runner, which takes the leader from the latest message's `leader` field. */
 export type LogRole = "leader" | "follower" | "paused" | "dead";
 
 /** Where a line came from: a replica's standard output or error, or the runner itself. */
@@ -9,14 +9,14 @@ export type LogSource = "out" | "err" | "run";
 
 /** One line of the merged log. */
 export interface LogLine {
-  /** In ms since the run began. */
+  /** Milliseconds since the start of the run. */
   readonly at: number;
-  /** The replica that it is about; undefined for the whole run. */
+  /** The replica that the line refers to, or undefined for a cluster-wide event. */
   readonly replica: string | undefined;
-  /** The replica's role at that time; undefined when the line is about no replica. */
+  /** The replica's role at that time, or undefined for a cluster-wide event. */
   readonly role: LogRole | undefined;
   readonly source: LogSource;
-  /** The printed text. The runner's own lines have the kind of event, then its details. */
+  /** The printed text. For a runner event, the event type followed by its details. */
   readonly text: string;
 }
 
@@ -26,7 +26,7 @@ export const LOG_HEADER = "# keelson course log 1: seconds, replica, role, sourc
 /** Stands for "no replica" and "no role". */
 const NONE = "-";
 
-/** A log line as text without its end of line. Control characters come out escaped, so a replica cannot forge lines. */
+/** Formats a log line without a newline. Escapes control characters, so that a replica cannot forge lines. */
 export function formatLogLine({ at, replica, role, source, text }: LogLine): string {
   const seconds = (at / 1000).toFixed(6).padStart(10);
   return `${seconds} ${(replica ?? NONE).padEnd(4)} ${(role ?? NONE).padEnd(8)} ${source} ${escapeControls(text)}`;
@@ -35,7 +35,7 @@ export function formatLogLine({ at, replica, role, source, text }: LogLine): str
 const LINE =
   /^ *(?<seconds>\d+\.\d{6}) (?<replica>\S+) +(?<role>leader|follower|paused|dead|-) +(?<source>out|err|run) (?<text>.*)$/;
 
-/** Reads a line back; undefined when it is not a line of a merged log. */
+/** Parses a merged log line. Returns undefined if the line is malformed. */
 export function parseLogLine(line: string): LogLine | undefined {
   const groups = LINE.exec(line)?.groups;
   if (groups === undefined) return undefined;
@@ -43,14 +43,14 @@ export function parseLogLine(line: string): LogLine | undefined {
   return {
     at: Math.round(Number(seconds) * 1_000_000) / 1000,
     replica: replica === NONE ? undefined : replica,
-    // The expression above admits nothing else.
+    // The regular expression matches only valid roles and sources.
     role: role === NONE ? undefined : (role as LogRole),
     source: source as LogSource,
     text,
   };
 }
 
-/** Control characters (but not tabs) and the marks that turn the direction of text, as \xNN or \uNNNN. */
+/** Escapes control characters (except tabs) and bidirectional text marks as \xNN or \uNNNN. */
 export function escapeControls(text: string): string {
   return text.replace(/[^\P{Cc}\t]|[\u2028-\u202e\u2066-\u2069]/gu, (character) => {
     const code = character.charCodeAt(0).toString(16);

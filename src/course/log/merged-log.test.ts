@@ -1,4 +1,4 @@
-// The merged log: its line format, the replicas' output, floods, and the files of a run.
+// Tests the merged log's line format, output limits and files.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

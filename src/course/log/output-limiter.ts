@@ -1,6 +1,6 @@
-// Limits on the output that is kept of one replica, per second and per run.
+// Limits how much of a replica's output is logged, per second and per run.
 
-/** How much of one replica's output is kept: lines, and characters in them. */
+/** The maximum number of lines and characters to log for one replica. */
 export interface OutputLimits {
   readonly linesPerSecondMax: number;
   readonly linesPerRunMax: number;
@@ -8,7 +8,7 @@ export interface OutputLimits {
   readonly charactersPerRunMax: number;
 }
 
-/** Enough for a replica that logs every message, little enough that flooding ones fill no disk. */
+/** High enough for a replica that logs every message, but low enough that runaway output cannot fill the disk. */
 export const DEFAULT_OUTPUT_LIMITS: OutputLimits = {
   linesPerSecondMax: 2000,
   linesPerRunMax: 50_000,
@@ -16,7 +16,7 @@ export const DEFAULT_OUTPUT_LIMITS: OutputLimits = {
   charactersPerRunMax: 4_000_000,
 };
 
-/** Lets one replica's lines pass up to the limits, and counts the others. */
+/** Accepts a replica's lines up to the limits, and counts the dropped lines. */
 export class OutputLimiter {
   readonly #limits: OutputLimits;
   #second = -1;

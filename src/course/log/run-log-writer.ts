@@ -1,4 +1,4 @@
-// The writer of a run's logs: one merged file in order of time, and one file per replica with its raw output.
+// Writes a run's logs: one merged file in chronological order, and one file per replica with its raw output.
 
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { type LogEvent, lineOf } from "./runner-events.ts";
 /** The merged log's name in a run's directory. */
 export const LOG_FILE = "run.log";
 
-/** The trace's name in a run's directory, where one was asked for. */
+/** The name of the optional trace file in a run's directory. */
 export const TRACE_FILE = "trace.jsonl";
 
 /** The name of a gzipped trace. */
@@ -27,7 +27,7 @@ export interface OutputChunk {
   readonly at: number;
 }
 
-/** One whole line of a replica. */
+/** A complete line of a replica's output. */
 export interface PrintedLine {
   readonly replica: string;
   readonly stream: "stdout" | "stderr";
@@ -36,7 +36,7 @@ export interface PrintedLine {
   readonly at: number;
 }
 
-/** The name of one replica's log, or of a Maelstrom node's. */
+/** Matches the log file name of a replica or a Maelstrom node. */
 export const REPLICA_LOG = /^(?:[0-9A-F]{4}|n[0-4])\.log$/;
 
 /** Lines wait in memory for at most this long. */
@@ -45,7 +45,7 @@ const FLUSH_CHARACTERS = 64 * 1024;
 
 /**
  * The logs of one run. Only the constructor throws: after a disk error, writing stops and `failure` has the reason.
- * Floods are bounded, and the log counts the omitted lines.
+ * Each replica's output is rate-limited, and the log counts the omitted lines.
  */
 export class RunLogWriter {
   readonly #directory: string;
@@ -59,8 +59,8 @@ export class RunLogWriter {
   #failure: string | undefined;
 
   /**
-   * Makes `directory` where it is missing. Throws the file system's error when that or the merged file cannot be made.
-   * A line for which `divert` gives true goes elsewhere and not into the logs.
+   * Creates `directory` if necessary. Throws a file system error if the directory or the merged log cannot be created.
+   * Lines for which `divert` returns true are handled by the caller and are not logged.
    */
   constructor({
     directory,
@@ -72,7 +72,7 @@ export class RunLogWriter {
     divert?: (line: PrintedLine) => boolean;
   }) {
     mkdirSync(directory, { recursive: true });
-    // A replica that prints nothing has no log, and must not keep that of an earlier run.
+    // Delete old replica logs, because a replica that prints nothing would not overwrite its log.
     for (const file of readdirSync(directory)) if (REPLICA_LOG.test(file)) rmSync(join(directory, file));
     this.#directory = directory;
     this.#limits = limits;
@@ -83,12 +83,12 @@ export class RunLogWriter {
     this.#timer.unref();
   }
 
-  /** Why writing stopped; undefined while all is well. */
+  /** The error that stopped writing, if any. */
   get failure(): string | undefined {
     return this.#failure;
   }
 
-  /** Takes what a replica printed. */
+  /** Logs a chunk of a replica's output. */
   output({ replica, role, stream, text, at }: OutputChunk): void {
     this.#attempt(() => {
       const log = this.#replicaLog(replica);
@@ -104,7 +104,7 @@ export class RunLogWriter {
     if (log !== undefined) this.#attempt(() => this.#keepUnfinished(log, at));
   }
 
-  /** Logs an event of the runner. The same leader twice in a row is logged once. */
+  /** Logs a runner event. Skips a leader event if the leader has not changed. */
   event(event: LogEvent): void {
     const { type, about } = event;
     if (type === "leader" && about?.replica === this.#lastLeader) return;
@@ -112,7 +112,7 @@ export class RunLogWriter {
     this.#attempt(() => this.#write(lineOf(event)));
   }
 
-  /** Hands everything taken so far to the operating system. */
+  /** Writes all buffered lines to the files. */
   flush(): void {
     this.#attempt(() => {
       for (const log of this.#replicas.values()) log.file.flush();
@@ -120,7 +120,7 @@ export class RunLogWriter {
     });
   }
 
-  /** Writes what is left, unfinished lines too, and closes the files. Nothing may be written afterwards. */
+  /** Flushes the remaining output, including incomplete lines, and closes the files. Do not write afterwards. */
   close(): void {
     clearInterval(this.#timer);
     this.#attempt(() => {
@@ -160,7 +160,7 @@ export class RunLogWriter {
   }
 
   #write(line: LogLine): void {
-    // Two sources can differ by a fraction of a millisecond; the file stays in order.
+    // Timestamps from different sources can be slightly out of order. Clamp them to keep the file sorted.
     this.#lastAt = Math.max(this.#lastAt, line.at);
     this.#merged.append(formatLogLine({ ...line, at: this.#lastAt }));
   }
@@ -192,7 +192,7 @@ export class RunLogWriter {
 
 interface ReplicaLog {
   readonly replica: string;
-  /** The role when it last printed something. */
+  /** The replica's role at the time of its latest output. */
   role: LogRole;
   readonly file: BufferedFile;
   readonly limiter: OutputLimiter;

@@ -1,18 +1,18 @@
-// The runner's actions and findings, as entries of the merged log.
+// Converts the runner's trace events to merged log entries.
 
 import { probeText, sidesText, verdictText } from "../../lab/analysis/index.ts";
 import type { PartitionEvent, TraceEvent } from "../../lab/trace/index.ts";
 import type { LogLine, LogRole } from "./log-line.ts";
 
-/** Something that the runner did or saw. */
+/** A runner action or observation, such as a kill or a leader change. */
 export interface LogEvent {
-  /** One word, by which `keelson course log --type` finds it: "kill", "partition", "heal", ... */
+  /** A single word that `keelson course log --type` can filter on: "kill", "partition", "heal", ... */
   readonly type: string;
-  /** The details; empty when the type says it all. */
+  /** Additional details, or an empty string. */
   readonly text: string;
   /** In ms since the run began. */
   readonly at: number;
-  /** The replica that it is about, if any, and that replica's role from now on. */
+  /** The affected replica, if any, and its new role. */
   readonly about?: { readonly replica: string; readonly role: LogRole };
 }
 
@@ -20,8 +20,8 @@ export interface LogEvent {
 const LOGGED_STALL_MS = 100;
 
 /**
- * The log's entry for an event of the trace; undefined for those that the log leaves out: messages, operations, output
- * and the runner's small delays.
+ * Converts a trace event to a log entry. Returns undefined for events that are not logged: messages, client operations,
+ * replica output and short runner stalls.
  */
 export function logEventOf(event: TraceEvent): LogEvent | undefined {
   const { at, type } = event;
@@ -67,7 +67,7 @@ export function logEventOf(event: TraceEvent): LogEvent | undefined {
   }
 }
 
-/** An entry as a line of the log: its type, then the details. */
+/** Converts an entry to a log line whose text is the event type followed by the details. */
 export function lineOf({ at, type, text, about }: LogEvent): LogLine {
   return {
     at,

@@ -1,4 +1,4 @@
-// The writer of a trace file, with an index at its end. A name that ends in ".gz" is gzipped.
+// Writes a trace file, followed by its index. The file is gzipped if its name ends in ".gz".
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import path from "node:path";
 import { gzipSync } from "node:zlib";
@@ -39,7 +39,7 @@ export class TraceFile {
     this.#writer = new TraceWriter((line, keyframe) => this.#take(line, keyframe), options);
   }
 
-  /** Why writing stopped; undefined while all is well. */
+  /** The error that stopped writing, if any. */
   get failure(): string | undefined {
     return this.#failure;
   }
@@ -54,7 +54,7 @@ export class TraceFile {
     return this.#writer.write(event);
   }
 
-  /** Writes what is left and the index, and closes the file. Nothing may be written afterwards. */
+  /** Writes the buffered events and the index, and closes the file. Do not write afterwards. */
   close(): void {
     this.#flush();
     const { lastAt: at, eventCount: events } = this.#writer;

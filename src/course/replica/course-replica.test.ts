@@ -1,4 +1,4 @@
-// One replica by itself: its first messages, and its handling of invalid input. Clusters are in test/course/.
+// Tests a single replica's first messages and its handling of invalid input. Cluster tests are in test/course/.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -94,7 +94,9 @@ test("whatever JSON comes, nothing is thrown, and nothing is sent that breaks th
   );
 });
 
-/** A replica of three that has said hello; `heard` is all that it sent, `passTo` lets its ticks come. */
+/**
+ * Starts one replica of a three-replica cluster. `heard` collects the messages it sends, and `passTo` advances time.
+ */
 function started(options: Partial<CourseReplicaOptions> = {}) {
   const inner = new CourseReplica({ id: "0001", others: ["0002", "0000"], seed: "1", now: 0, ...options });
   const heard: Outgoing[] = [];
@@ -116,7 +118,7 @@ function started(options: Partial<CourseReplicaOptions> = {}) {
   return { replica, heard, passTo };
 }
 
-/** All that three replicas say to each other for their first leader and its first put. */
+/** Returns the messages that three replicas exchange to elect a leader and replicate one put. */
 function messagesOfAnElection(): Outgoing[] {
   const replicas = new Map(
     ids.map((id) => [id, new CourseReplica({ id, others: ids.filter((o) => o !== id), seed, now: 0 } as never)]),

@@ -25,7 +25,7 @@ test("it says hello to its port, writes log and state where it is told to, nothi
   const output = outputOf(replica);
   const [datagram] = await once(simulator, "message");
   const log = path.join(logs, "0001.log");
-  // The line follows the hello.
+  // The replica writes its first log line after sending hello.
   await eventually("the replica has written its log", () => readFileSync(log, "latin1") !== "");
   replica.kill("SIGTERM");
   const [, signal] = await once(replica, "close");
@@ -138,7 +138,7 @@ function start(args: readonly string[], environment: Readonly<Record<string, str
   return spawn(process.execPath, [program, ...args], { env, stdio: ["ignore", "pipe", "pipe"] });
 }
 
-/** All that a process writes, as it comes. */
+/** Collects a process's stdout and stderr. */
 function outputOf(child: ChildProcess): { text: string } {
   const output = { text: "" };
   for (const stream of [child.stdout, child.stderr]) {

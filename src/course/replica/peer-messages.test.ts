@@ -25,7 +25,7 @@ const entry: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ ...place, type: fc.constant("no-op" as const) }, plain),
   fc.record({ ...place, type: fc.constant("command" as const), command }, plain),
 );
-// JSON has no negative zero, and no clock gives one.
+// Avoid negative zero, which does not survive JSON encoding and is never a clock value.
 const clock = fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0);
 const proof = { sentAt: clock, round: count };
 const vote = { lastLogIndex: count, lastLogTerm: count };

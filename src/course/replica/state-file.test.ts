@@ -1,4 +1,4 @@
-// The state file: recovery after a kill, and the rejection of damaged files.
+// Tests state file recovery after a kill, and the rejection of corrupt files.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -86,7 +86,7 @@ test("a torn last line is dropped, wherever it was torn", () => {
     overwrite("torn", whole + line.slice(0, length));
     assert.deepEqual(open("torn").restored.entries, [noOp(1, 1)], `${length} of ${line.length} characters`);
   }
-  // The rewritten file has room for new lines again.
+  // Appending works again after recovery has rewritten the file.
   save(open("torn"), { entries: [command(2, 5)] });
   assert.deepEqual(open("torn").restored.entries, [noOp(1, 1), command(2, 5)]);
 });

@@ -1,4 +1,4 @@
-// The notice of a busy machine in every report.
+// Tests that every report format warns about an overloaded machine.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FAILED, PASSED } from "../../../test/course/report/results.ts";

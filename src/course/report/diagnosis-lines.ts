@@ -1,18 +1,18 @@
-// A run's diagnosis as lines of text, in the one order that every report uses: what failed the run, then why.
+// Formats a run's diagnosis. Every report lists the failures first, and then their causes.
 import { textWithStderr } from "../../lab/explain/index.ts";
 import type { Paint } from "../../platform/terminal/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
 
-/** The parts of a result that the diagnosis gave. */
+/** The diagnosis fields of a run result. */
 export type Diagnosed = Pick<RunResult, "passed" | "busyMachine" | "failures" | "causes">;
 
-/** The notice of a busy machine, which every report shows before the rest of the diagnosis. */
+/** Returns the warning about an overloaded machine, if any. Reports show it before the rest of the diagnosis. */
 export function busyLines({ busyMachine }: Pick<Diagnosed, "busyMachine">, indent = ""): readonly string[] {
   return busyMachine === undefined ? [] : [hanging(indent, busyMachine.text)];
 }
 
-/** The same notice for several runs. */
+/** Returns a single overloaded-machine warning for several runs. */
 export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
   const busy = runs.filter(({ busyMachine }) => busyMachine !== undefined).length;
   if (busy === 0) return [];
@@ -21,7 +21,10 @@ export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
   ];
 }
 
-/** For a terminal: a busy machine, all failures, the numbered causes, and the command that shows the first. */
+/**
+ * Formats the diagnosis for a terminal: the load warning, the failures, the numbered causes, and a command that shows
+ * the first cause.
+ */
 export function diagnosisLines(run: Diagnosed, paint: Paint): readonly string[] {
   const { passed, failures = [], causes = [] } = run;
   const command = causes[0]?.command;
@@ -35,7 +38,7 @@ export function diagnosisLines(run: Diagnosed, paint: Paint): readonly string[] 
   ];
 }
 
-/** For a report's file: each failure behind a dash, and each cause behind a label. */
+/** Formats the diagnosis for a report file. Failures are prefixed with "- " and causes with "why: ". */
 export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent = ""): readonly string[] {
   return [
     ...failures.map((failure) => hanging(`${indent}- `, failure)),
@@ -44,8 +47,8 @@ export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent 
 }
 
 /**
- * A text behind a label, with its further lines indented as far. Replicas choose parts of it, so control characters are
- * escaped.
+ * Prefixes `text` with `label` and gives it a hanging indent. Escapes control characters, because parts of the text
+ * come from replicas.
  */
 export function hanging(label: string, text: string): string {
   return (

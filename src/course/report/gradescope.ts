@@ -21,8 +21,8 @@ interface GradescopeTest {
 }
 
 /**
- * The results.json as text: for each config one test for correctness and one for each metric. Of several runs the
- * points are the mean; a run that fails correctness earns nothing for its metrics, as in the course.
+ * Formats results.json. Each config gets one test for correctness and one per metric, with points averaged over its
+ * runs. As in the course, a run that fails correctness earns no points for its metrics.
  */
 export function formatGradescope(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
@@ -34,7 +34,7 @@ export function formatGradescope(results: readonly ReportedRun[]): string {
   });
 }
 
-/** A whole results.json. */
+/** Serializes a complete results.json document. */
 export function gradescopeDocument(of: {
   readonly output: string;
   readonly durationMs: number;

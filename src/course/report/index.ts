@@ -25,7 +25,7 @@ export {
 } from "./summary.ts";
 export { formatRun, formatSummary, type TableOptions } from "./tables.ts";
 
-/** The formats of `--report FORMAT=FILE`, by name: all runs in, the file's text out. */
+/** The formatters for `--report FORMAT=FILE`. Each takes all runs and returns the file's contents. */
 export const REPORT_FORMATS = {
   json: formatJson,
   junit: formatJUnit,

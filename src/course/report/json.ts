@@ -5,23 +5,23 @@ import { type ConfigSummary, summarize } from "./summary.ts";
 
 export const JSON_FORMAT = { format: "keelson-course-report", version: 1 } as const;
 
-/** The whole report. `version` grows when a field changes its meaning or goes; new fields alone do not change it. */
+/** The JSON report. `version` is incremented when a field is removed or changes meaning, but not when one is added. */
 export interface JsonReport {
   readonly format: "keelson-course-report";
   readonly version: 1;
   /** Whether every run passed. */
   readonly passed: boolean;
   readonly summary: readonly ConfigSummary[];
-  /** Each run without its operations, which the trace holds. */
+  /** The run results. Client operations are omitted, because the trace contains them. */
   readonly runs: readonly ReportedRun[];
 }
 
-/** The JSON report as text, indented, with an end of line at its end. */
+/** Formats the report as indented JSON with a trailing newline. */
 export function formatJson(results: readonly ReportedRun[]): string {
   return `${JSON.stringify(jsonReportOf(results), null, 2)}\n`;
 }
 
-/** The report of these runs. */
+/** Builds the report object for the given runs. */
 export function jsonReportOf(results: readonly (ReportedRun & { readonly operations?: unknown })[]): JsonReport {
   return {
     ...JSON_FORMAT,

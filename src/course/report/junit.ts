@@ -20,7 +20,7 @@ export function formatJUnit(results: readonly ReportedRun[]): string {
   return junitDocument({ name: "keelson course", ...counts(results), time: seconds(results) }, suites);
 }
 
-/** A whole file, from the attributes of its root and the lines of its suites. */
+/** Builds an XML document from the root element's attributes and the lines of the test suites. */
 export function junitDocument(totals: Readonly<Record<string, string>>, suites: readonly string[]): string {
   const root = `<testsuites${attributes(totals)}>`;
   return ['<?xml version="1.0" encoding="UTF-8"?>', root, ...suites, "</testsuites>", ""].join("\n");
@@ -78,14 +78,14 @@ function seconds(runs: readonly ReportedRun[]): string {
   return (runs.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000).toFixed(3);
 }
 
-/** The attributes of an element, each after a space. */
+/** Formats XML attributes, each with a leading space. */
 export function attributes(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) => ` ${name}="${escapeXml(value).replaceAll("\n", "&#10;").replaceAll("\t", "&#9;")}"`)
     .join("");
 }
 
-/** A text for XML 1.0: what marks up is escaped, and characters that XML cannot hold at all become U+FFFD. */
+/** Escapes markup characters, and replaces characters that are invalid in XML 1.0 with U+FFFD. */
 export function escapeXml(text: string): string {
   return text
     .toWellFormed()

@@ -1,4 +1,4 @@
-// The reports for machines on fixed results, read back.
+// Tests the machine-readable reports by formatting fixed results and parsing the output.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

@@ -12,24 +12,24 @@ export function formatCount(value: number | undefined): string {
   return Number.isInteger(value) ? String(value) : value.toFixed(1);
 }
 
-/** Milliseconds with as many decimals as are worth reading. */
+/** Formats milliseconds with 3 decimals below 1 ms, 2 below 100 ms, and otherwise none. */
 export function formatMs(value: number | undefined): string {
   if (value === undefined) return NO_VALUE;
   const decimals = value < 1 ? 3 : value < 100 ? 2 : 0;
   return value.toFixed(decimals);
 }
 
-/** A metric's value as people read it: latencies, which configs give in seconds, in ms. */
+/** Formats a metric's value for display. Converts latencies from seconds to ms. */
 export function formatMetric(metric: Metric, value: number | undefined): string {
   return metric === "median_latency" ? formatMs(value === undefined ? undefined : value * 1000) : formatCount(value);
 }
 
-/** A threshold of a metric, in the same unit and without needless zeros. */
+/** Formats a threshold in the same unit as formatMetric, without trailing zeros. */
 export function formatThreshold(metric: Metric, value: number): string {
   return metric === "median_latency" ? String(Number((value * 1000).toPrecision(6))) : String(value);
 }
 
-/** What a metric is called in tables, with its unit. */
+/** The table heading of each metric, including its unit. */
 export const METRIC_NAMES: Readonly<Record<Metric, string>> = {
   total_msgs: "messages",
   failures: "failures",
@@ -39,12 +39,12 @@ export const METRIC_NAMES: Readonly<Record<Metric, string>> = {
 
 const TIER_STYLES: Readonly<Record<Tier, Style>> = { bonus: "good", full: "good", partial: "fair", none: "bad" };
 
-/** A tier in its colour. */
+/** Returns the tier's name in its display colour. */
 export function paintTier(tier: Tier, paint: Paint): string {
   return paint(TIER_STYLES[tier], tier);
 }
 
-/** A share as a percentage without decimals. */
+/** Formats a fraction as a whole percentage, without the percent sign. */
 export function formatShare(share: number): string {
   return `${Math.round(share * 100)}`;
 }

@@ -1,4 +1,4 @@
-// The output of the course's own simulator: names and order that scripts rely on.
+// Tests compatibility with the course simulator's output, whose labels and order scripts rely on.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// The output of the course's own simulator, with the same names and order, because scripts depend on them.
+// Reproduces the output of the course's simulator. Scripts depend on its labels and their order.
 
 import { ownValue } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
@@ -19,7 +19,7 @@ export function formatOriginalLine(event: TraceEvent): string | undefined {
   return `[${time}  Simulator]: ${escapeControls(words.join(" "))}`;
 }
 
-/** The summary of one run: statistics, checks and tiers; then why it failed. */
+/** Formats one run's statistics and checks, followed by its tiers if it passed, or its diagnosis if it failed. */
 export function formatOriginalRun(run: RunResult, { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   return [
@@ -47,7 +47,7 @@ export function formatOriginalRemarks(run: RunResult): string {
   return run.passed ? causeLines(run, paintFor({ colors: false })).join("\n") : "";
 }
 
-/** What `all` prints before the first config of a family: "Crash failure tests:" before crash-1. */
+/** Returns the heading that `./run all` prints for a config's group, such as "Crash failure tests:" for crash-1. */
 export function formatOriginalHeading(config: string): string {
   const family = config.split("-")[0] ?? "";
   return `${ownValue(FAMILIES, family) ?? family} tests:`;
@@ -61,9 +61,7 @@ const FAMILIES: Readonly<Record<string, string>> = {
   advanced: "Advanced",
 };
 
-/**
- * One run among all configs: its checks and tiers, and a row that sums them up (tier 0 is the bonus, 3 is no credit).
- */
+/** Formats one run for `./run all`: checks, tiers and a summary row, where tier 0 is bonus and 3 is no credit. */
 export function formatOriginalRow(run: RunResult, { config, colors }: TableOptions & { config: CourseConfig }): string {
   const paint = paintFor({ colors });
   const tiers = run.scores.map(({ tier }) => TIER_NUMBERS[tier]).join(" ");
@@ -149,7 +147,7 @@ function causeLines(run: RunResult, paint: Paint): readonly string[] {
   return lines.length === 0 ? [] : ["", paint("strong", "## Diagnosis"), ...lines];
 }
 
-/** "5% drops, 2 hard partitions and 1 leader failure, 20% read". */
+/** Describes a config, for example "5% drops, 2 hard partitions and 1 leader failure, 20% read". */
 function describe({ drops, events, mix }: CourseConfig): string {
   const faults = (
     [

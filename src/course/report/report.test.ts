@@ -1,4 +1,4 @@
-// The terminal reports on fixed results: exact tables, and the numbers in them.
+// Tests the layout and numbers of the terminal reports, using fixed results.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

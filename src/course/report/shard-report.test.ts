@@ -1,4 +1,5 @@
-// Shards of course runs merge into the reports of a single command, and what doesn't belong together is refused.
+// Tests that merged course shards yield the same reports as an unsharded command, and that mismatched shards are
+// rejected.
 import "../../../test/support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";

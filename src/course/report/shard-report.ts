@@ -1,8 +1,8 @@
-// The JSON report of a shard of course runs: what it must contain, how it resumes, and how shards merge.
+// Builds, resumes and merges the JSON reports of course shards.
 //
-// Real processes never repeat their timing, so no two runs have equal results. What merging guarantees is the plan: the
-// shards together hold the runs of a single command, each once and in its order. Every report and summary is a function
-// of that list.
+// Real processes have nondeterministic timing, so results differ between executions. Merging guarantees only that the
+// shards together contain the same runs as the unsharded command, each exactly once and in the same order. All reports
+// and summaries are computed from that list.
 import {
   checkedReport,
   hasContent,
@@ -22,7 +22,7 @@ import type { ReportedRun } from "../runner/result/result.ts";
 import { JSON_FORMAT, type JsonReport, jsonReportOf } from "./json.ts";
 import { JSON_FIELDS } from "./json-schema.ts";
 
-/** A shard, and the command that it is a part of. With --resume alone, the command is its own only shard. */
+/** A shard and the settings of the full command. --resume without --shard is treated as shard 1 of 1. */
 export interface CourseShard extends Shard {
   readonly provenance: Provenance;
   /** The command as the user gave it, and a digest of the files that it names. */
@@ -40,7 +40,7 @@ export interface ShardReport extends JsonReport {
 
 type RunName = Pick<ReportedRun, "config" | "seed">;
 
-/** The runs of one shard: those that are due, and the results so far. */
+/** Tracks the pending runs and the results of one shard. */
 export class ShardRuns {
   readonly #shard: CourseShard;
   /** In the order of the plan; undefined until the run has finished. */
@@ -70,7 +70,7 @@ export class ShardRuns {
     return { ...report, passed: report.passed && report.runs.length === this.size, shard: this.#shard };
   }
 
-  /** Whether the run is of this shard, and has no result yet. */
+  /** Whether the run belongs to this shard and has no result yet. */
   isDue(run: RunName): boolean {
     return this.#results.has(keyOf(run)) && this.#results.get(keyOf(run)) === undefined;
   }
@@ -79,7 +79,7 @@ export class ShardRuns {
     this.#results.set(keyOf(result), result);
   }
 
-  /** Adds the results in `file`, if it has any. Throws ReportError if they are of other code, settings or runs. */
+  /** Loads earlier results from `file`, if any. Throws ReportError if their build, settings or runs do not match. */
   resume(file: string): void {
     if (!hasContent(file)) return;
     const { report } = asCourseReport(readReportFile(file));
@@ -89,7 +89,7 @@ export class ShardRuns {
     this.addReport({ file, report });
   }
 
-  /** Throws ReportError if the report has a run that isn't due. */
+  /** Adds a report's runs. Throws ReportError if a run already has a result or belongs to another shard. */
   addReport({ file, report }: ReportFile<JsonReport>): void {
     for (const run of report.runs) {
       if (!this.isDue(run))
@@ -105,8 +105,8 @@ export function asCourseReport(read: ReportFile): ReportFile<ShardReport> {
 }
 
 /**
- * The runs of the whole command, in its order. Throws ReportError unless the parts are alike, finished, and hold every
- * shard once.
+ * Returns the runs of all shards in their unsharded order. Throws ReportError unless every shard is present exactly
+ * once, is complete, and has the same build and settings.
  */
 export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly ReportedRun[] {
   const [first] = parts;

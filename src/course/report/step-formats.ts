@@ -1,10 +1,10 @@
-// The results of steps for programs: JSON, JUnit XML and Gradescope's results.json.
+// Formats step results as JSON, JUnit XML and Gradescope's results.json.
 import { durationMsOf, type StepResult } from "../steps/step-result.ts";
 import { gradescopeDocument, gradescopeTest } from "./gradescope.ts";
 import { attributes, escapeXml, junitDocument } from "./junit.ts";
 import { explanationLines, tally } from "./step-text.ts";
 
-/** The steps of one command. */
+/** The results of one invocation of `keelson course steps`. */
 export interface StepsRun {
   /** The replica's command as the user gave it. */
   readonly replica: string;
@@ -12,7 +12,10 @@ export interface StepsRun {
   readonly steps: readonly StepResult[];
 }
 
-/** The JSON report. `passed` is true if steps ran, and all applicable ones passed. New fields keep `version`. */
+/**
+ * Formats the JSON report. `passed` is true if there are applicable steps and all of them passed. Adding a field does
+ * not change `version`.
+ */
 export function formatStepsJson(run: StepsRun): string {
   const applicable = run.steps.filter(({ verdict }) => verdict !== "not-applicable");
   const passed = applicable.length > 0 && applicable.every(({ verdict }) => verdict === "passed");

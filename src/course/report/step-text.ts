@@ -1,4 +1,5 @@
-// The results of steps for people: a line of the checklist, the explanation of a failure, and the tally.
+// Formats step results for the terminal: checklist lines, failure explanations and totals.
+// A step is "staged" once the tester has confirmed that its scenario occurred.
 import { count, listText } from "../../lab/explain/index.ts";
 import type { Paint, Style } from "../../platform/terminal/index.ts";
 import { concernsRule } from "../steps/attempt.ts";
@@ -39,7 +40,7 @@ export function progressLine(name: string, activity: string): string {
   return `${"...".padEnd(VERDICT_WIDTH)}${name.padEnd(NAME_WIDTH)} ${activity}`;
 }
 
-/** What a result says beyond its verdict. `earlier` has the results before it, whose notes are not repeated. */
+/** Returns the explanation shown below a step's checklist line. Omits notes already shown for `earlier` results. */
 export function explanationLines(result: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
   const notes = notesOf(result, earlier).map((note): Section => ["note", note]);
   const { reword } = protocolOf(result);
@@ -56,7 +57,7 @@ export function explanationLines(result: JudgedStep, earlier: readonly StepResul
   ];
 }
 
-/** "7 of 23 steps passed, 1 failed, 15 not run." Steps that are not applicable are not among the 23. */
+/** Returns totals such as "7 of 23 steps passed, 1 failed, 15 not run." The 23 excludes inapplicable steps. */
 export function tally(results: readonly StepResult[]): string {
   const total = (verdict: StepResult["verdict"]) => results.filter((result) => result.verdict === verdict).length;
   const others = (["failed", "not-staged", "not-run", "not-applicable"] as const).filter(
@@ -67,7 +68,7 @@ export function tally(results: readonly StepResult[]): string {
   return `${[`${total("passed")} of ${count(applicable, "step")} passed`, ...parts].join(", ")}.`;
 }
 
-/** What remains untested after all steps have run without a failure. After any other run it is empty. */
+/** Lists the rules that remain untested. Returns no lines unless all steps ran without a failure. */
 export function untestedLines(results: readonly StepResult[]): readonly string[] {
   const judged = results.filter(isJudged);
   const [first] = judged;
@@ -83,7 +84,7 @@ export function untestedLines(results: readonly StepResult[]): readonly string[]
   return ["", "Still untested:", ...texts.map(item), "These mistakes are known to pass:", ...KNOWN_TO_PASS.map(item)];
 }
 
-/** What the trace proves, what was staged, and what came of it. */
+/** Returns the sections for the trace evidence, the scenario and the observed behaviour. */
 function account({ attempt: { staged, observed = "", proof } }: JudgedStep): readonly Section[] {
   return [
     ...(proof === undefined ? [] : [["trace", proof] as const]),
@@ -120,7 +121,10 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
   ];
 }
 
-/** A step relies on the rules of earlier ones. Unless those have passed, an untypical failure may be theirs. */
+/**
+ * Warns that a failure may be caused by an earlier step's rule. The warning appears if an earlier step failed, or if
+ * the symptom is atypical and some earlier steps have not passed.
+ */
 function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
   const steps = stepsFor(judged).filter(({ notApplicable }) => notApplicable === undefined);
   const before = steps.slice(

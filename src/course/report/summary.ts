@@ -8,16 +8,16 @@ export interface MetricSummary {
   readonly metric: Metric;
   /** Mean over the runs that have a value; for median_latency the median of the medians, in seconds. */
   readonly value: number | undefined;
-  /** The worst that any run reached. */
+  /** The lowest tier of any run. */
   readonly worstTier: Tier;
 }
 
-/** A run that did not pass, and how to see it again. */
+/** A failed run and its replay command. */
 export interface FailedRun extends Pick<ReportedRun, "busyMachine"> {
   readonly seed: string;
   /** The first check that failed, in one line. */
   readonly reason: string;
-  /** The facts that failed the run; empty when it was not diagnosed. */
+  /** Descriptions of the failures. Empty if the run was not diagnosed. */
   readonly failures: readonly string[];
   /** The most important cause, where one is known. */
   readonly cause: string | undefined;
@@ -26,9 +26,9 @@ export interface FailedRun extends Pick<ReportedRun, "busyMachine"> {
 
 /** One kind of warning in the runs of a config. */
 export interface WarningSummary {
-  /** How many runs it came up in. */
+  /** The number of runs with this warning. */
   readonly runs: number;
-  /** The first of these, and what its warning said. */
+  /** The seed of the first such run. `replica` and `text` come from that run's warning. */
   readonly seed: string;
   readonly replica: string | undefined;
   readonly text: string;
@@ -39,7 +39,7 @@ export interface ConfigSummary {
   readonly config: string;
   readonly runs: number;
   readonly passes: number;
-  /** Wilson's score interval for the share of runs that pass. */
+  /** Wilson's score interval for the fraction of runs that pass. */
   readonly passRate: Interval;
   /** In the order of the runs' scores. */
   readonly metrics: readonly MetricSummary[];
@@ -49,7 +49,7 @@ export interface ConfigSummary {
   readonly warnings: readonly WarningSummary[];
 }
 
-/** Sums up runs by config, in order of first appearance. */
+/** Summarizes runs by config, in order of first appearance. */
 export function summarize(results: readonly ReportedRun[]): readonly ConfigSummary[] {
   const configs = Map.groupBy(results, ({ config }) => config);
   return [...configs].map(([config, runs]) => summarizeConfig(config, runs));
@@ -80,7 +80,7 @@ function summarizeMetric(metric: Metric, runs: readonly ReportedRun[]): MetricSu
   };
 }
 
-/** Each kind once, however many replicas and runs it is about. */
+/** Groups warnings by code across all replicas and runs. */
 function summarizeWarnings(runs: readonly ReportedRun[]): WarningSummary[] {
   const kinds = new Map<string, WarningSummary>();
   for (const { seed, verdicts } of runs) {

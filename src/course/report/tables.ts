@@ -19,15 +19,15 @@ import { type ConfigSummary, summarize } from "./summary.ts";
 /** Keeps the tables of one run within 80 columns. */
 const DETAIL_WIDTH = 44;
 
-/** More leaders than this are only counted. */
+/** The maximum number of leaders to list. */
 const LEADERS_SHOWN = 16;
 
-/** How a table looks. */
+/** Display options for tables. */
 export interface TableOptions {
   readonly colors: boolean;
 }
 
-/** Everything about one run: statistics, scores, checks and verdicts. Several lines, ends without an end of line. */
+/** Formats one run's statistics, scores, checks and verdicts, without a trailing newline. */
 export function formatRun(run: ReportedRun, { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   const outcome = run.passed ? paint("good", "passed") : paint("bad", "FAILED");
@@ -45,7 +45,7 @@ export function formatRun(run: ReportedRun, { colors }: TableOptions): string {
   ].join("\n");
 }
 
-/** One row for each config, then the seeds that failed. Several lines, ends without an end of line. */
+/** Formats one row per config, followed by the failed seeds, without a trailing newline. */
 export function formatSummary(results: readonly ReportedRun[], { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   const summaries = summarize(results);
@@ -169,19 +169,19 @@ function verdictLines({ verdicts }: ReportedRun, paint: Paint): readonly string[
   });
 }
 
-/** A table whose only colours are those of its texts. */
+/** Creates a table with uncoloured borders and headings. */
 function plainTable(head: readonly string[]): Table.Table {
   return new Table({ head: [...head], style: { head: [], border: [], compact: true } });
 }
 
-/** The first leaders, and how many more times messages named another. */
+/** Lists the first leaders, and counts the remaining leader changes. */
 function leadersText(leaders: readonly string[]): string {
   if (leaders.length === 0) return NO_VALUE;
   const more = leaders.length - LEADERS_SHOWN;
   return wrap(leaders.slice(0, LEADERS_SHOWN).join(" ") + (more > 0 ? ` and ${more} more changes` : ""), DETAIL_WIDTH);
 }
 
-/** Cuts long lines at spaces, and where there are none anywhere. */
+/** Wraps lines at spaces, and splits words that are longer than `width`. */
 export function wrap(text: string, width: number): string {
   return text
     .split("\n")

@@ -10,7 +10,7 @@ import type { ReplicaCommand } from "./processes/replica-command.ts";
 import { RESULT_FILE } from "./processes/run-directory.ts";
 import type { RunResult } from "./result/result.ts";
 
-/** A config and where it came from. */
+/** A config and its file path. */
 export interface LoadedCourseConfig {
   readonly config: CourseConfig;
   readonly path: string;
@@ -24,7 +24,7 @@ export interface PlannedConfig extends LoadedCourseConfig {
 /** Parallel runs start this far apart. Starting many processes at once would starve them all in their first seconds. */
 const STAGGER_MS = 700;
 
-/** What to run. */
+/** The options of `runCampaign`. */
 export interface CourseCampaignOptions {
   readonly plan: readonly PlannedConfig[];
   readonly command: ReplicaCommand;

@@ -3,7 +3,10 @@ import { type RunEvent, TRACE_FORMAT, TRACE_VERSION } from "../../lab/trace/inde
 import { clientIds, replicaIds } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";
 
-/** `config` is recorded whole. `replay` is as in the trace format; `producer` is the program and its version. */
+/**
+ * Builds the `run` event, which includes the full config. `replay` is the command that repeats the run, and `producer`
+ * is the program's name and version.
+ */
 export function runEventOf(
   config: Pick<CourseConfig, "name" | "replicas">,
   { seed, producer, ...rest }: { readonly seed: string; readonly producer: string; readonly replay?: string },

@@ -49,7 +49,7 @@ export interface VirtualRunOptions extends VirtualHostOptions {
   readonly observe?: (event: TraceEvent) => void;
 }
 
-/** Runs a config from start to end and judges it. */
+/** Runs a config in virtual time and grades the result. */
 export function runVirtually(options: VirtualRunOptions): RunResult {
   const { config, seed, observe } = options;
   const world = new CourseWorld<string>({ config, seed, observe, observeMessage: observe });
@@ -75,18 +75,18 @@ type VirtualEvent =
   | { readonly type: "to-replica"; readonly to: CourseAddress; readonly text: string; readonly incarnation: number };
 
 interface Slot {
-  /** undefined while it is killed. */
+  /** Undefined while the replica is down. */
   replica: VirtualReplica | undefined;
   incarnation: number;
   paused: boolean;
-  /** What arrived while it was paused. */
+  /** Messages that arrived while the replica was paused. */
   backlog: string[];
-  /** When the last message from it and to it is due: loopback sockets keep the order. */
+  /** The delivery times of the latest outgoing and incoming messages, used to keep FIFO order like loopback sockets. */
   lastSentDue: number;
   lastReceivedDue: number;
 }
 
-/** The replicas of one world. They start at time 0. */
+/** Runs the in-memory replicas of one simulation, starting at time 0. */
 export class VirtualHost {
   readonly #options: VirtualHostOptions;
   readonly #world: HostedWorld<string>;
@@ -111,7 +111,7 @@ export class VirtualHost {
     this.#queue.add({ due: this.#tickMs, item: { type: "tick" } });
   }
 
-  /** Runs the world, or a machine after it, until that finishes. Returns the time. */
+  /** Runs `machine` (the main simulation or the probes) until it finishes. Returns the virtual time in ms. */
   drive(machine: HostedMachine<string>): number {
     this.#machine = machine;
     this.#finished = false;

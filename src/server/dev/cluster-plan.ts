@@ -19,16 +19,16 @@ export interface PlannedMember {
 
 export interface ClusterPlan {
   readonly directory: string;
-  /** Whether clients and members speak TLS, and need certificates. */
+  /** Whether client and peer connections use mutual TLS. */
   readonly hasTls: boolean;
   readonly members: readonly PlannedMember[];
 }
 
-/** etcd's own examples for several members on one machine. */
+/** The ports that etcd's examples use for several members on one machine. */
 const DEFAULT_PORTS: readonly number[] = [2379, 22379, 32379];
 const PORT_STEP = 10;
 
-/** The client ports that `--base-port` means; each member's peer port is the one after its client port. */
+/** Returns the client ports for `--base-port`. Each member's peer port is its client port plus 1. */
 export function portsFrom(base: number): readonly number[] {
   return [base, base + PORT_STEP, base + 2 * PORT_STEP];
 }
@@ -37,15 +37,15 @@ const planFileSchema = z.object({
   version: z.literal(1),
   clientPorts: z.array(z.int()).length(3),
   tls: z.boolean().optional(),
-  /** The `keelson dev` that wrote it. */
+  /** The PID of the `keelson dev` process that wrote the file. */
   process: z.int().optional(),
 });
 
 type PlanFile = z.infer<typeof planFileSchema>;
 
 /**
- * The plan for a directory. The members of an existing cluster know each other by their URLs: throws ServerConfigError
- * if `askedPorts` are others, or if it has no TLS and `hasTls` asks for it.
+ * Returns the cluster plan for a directory. An existing cluster's URLs cannot change, so this throws ServerConfigError
+ * if `askedPorts` differ from its ports, or if `hasTls` is set and the cluster was created without TLS.
  */
 export function planCluster(
   directory: string,
@@ -137,7 +137,7 @@ async function portInUse(port: number, directory: string): Promise<string> {
   return `port ${port} on 127.0.0.1 is in use, and the cluster in ${directory} needs it; stop the process that uses it, or start another cluster with --data-dir and ${others}`;
 }
 
-/** A base port for the suggestion: itself, +10 and +20 are free, and so are the ports above them. */
+/** Finds a --base-port value to suggest, for which all client and peer ports are free. */
 async function freeBasePort(): Promise<number> {
   for (let base = 12_379; base < 65_000; base += 1000) {
     const ports = portsFrom(base).flatMap((port) => [port, port + 1]);

@@ -1,10 +1,10 @@
-// GET /ui: the cluster page, with the other pages of web/ beside it.
+// Serves GET /ui: the cluster's web UI and the other pages built from web/.
 import { messageOf } from "../../base/index.ts";
 import type { HttpRequest, HttpResponse } from "../../db/api/index.ts";
 import { readSiteFile, type SiteFile, sendSiteFile } from "../../platform/package/site/index.ts";
 import { processHost } from "../process-host.ts";
 
-/** Reloads itself, without a script. */
+/** The placeholder shown until the web UI has been built. It reloads without JavaScript. */
 const NOT_BUILT = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -18,7 +18,7 @@ const NOT_BUILT = `<!doctype html>
 </html>
 `;
 
-/** Answers GET /ui and all paths below it that are files of the site. */
+/** Serves GET /ui and the static files below it. */
 export async function servePage(path: string, request: HttpRequest, response: HttpResponse): Promise<void> {
   if (path === "/ui") {
     response.writeHead(301, { location: "ui/", "content-length": 0 }).end();

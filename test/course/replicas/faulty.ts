@@ -1,10 +1,10 @@
-// Replicas with one fault each: `faulty.ts <fault> <port> <id> <other ids...>`. The fault "none" is the plain primary.
+// Replicas with one injected bug each: `faulty.ts <fault> <port> <id> <other ids...>`. "none" is the correct primary.
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Message, Primary } from "./primary.ts";
 
-/** Its backups redirect, and then answer the same MID all the same. */
+/** Backups redirect a request, and then also respond to the same MID. */
 class AnswersAfterRedirect extends Primary {
   override handle(message: Message): void {
     super.handle(message);
@@ -12,7 +12,7 @@ class AnswersAfterRedirect extends Primary {
   }
 }
 
-/** Its backups crash at the first copy. */
+/** Backups crash on the first replication message. */
 class Dies extends Primary {
   override handle(message: Message): void {
     if (message.type !== "copy") return super.handle(message);
@@ -30,7 +30,7 @@ class IgnoresSigterm extends Primary {
   }
 }
 
-/** Starts a process in a session of its own, which would live on for an hour, and prints its id. */
+/** Starts a detached process that sleeps for an hour, and prints its PID. */
 class LeavesProcess extends Primary {
   override listen(): void {
     const child = spawn("sleep", ["3600"], { detached: true, stdio: "ignore" });
@@ -39,7 +39,7 @@ class LeavesProcess extends Primary {
   }
 }
 
-/** Its backups send bytes which are no UTF-8. */
+/** Backups send invalid UTF-8. */
 class NotUtf8 extends Primary {
   override handle(message: Message): void {
     if (message.type === "copy") this.sendRaw(Uint8Array.of(0x7b, 0xff, 0xfe, 0x7d));
@@ -47,7 +47,7 @@ class NotUtf8 extends Primary {
   }
 }
 
-/** Its backups send what is no JSON, no object, and no proper message. */
+/** Backups send invalid JSON, a JSON array, and an object with missing fields. */
 class Garbage extends Primary {
   override handle(message: Message): void {
     if (message.type === "copy") for (const text of ["hello world", "[1, 2]", '{"src": "0000"}']) this.sendRaw(text);
@@ -55,7 +55,7 @@ class Garbage extends Primary {
   }
 }
 
-/** Prints a great deal, with characters of several bytes. */
+/** Prints long lines with multi-byte characters. */
 class Noisy extends Primary {
   override handle(message: Message): void {
     console.log(`${"über ".repeat(200)}${message.type}`);
@@ -64,7 +64,7 @@ class Noisy extends Primary {
   }
 }
 
-/** Its backups print endlessly beside their work. */
+/** Backups print continuously while handling messages. */
 class Spews extends Primary {
   override listen(): void {
     super.listen();
@@ -72,7 +72,7 @@ class Spews extends Primary {
   }
 }
 
-/** Keeps its store in the directory that outlives a restart. */
+/** Persists its store in KEELSON_STATE_DIR. */
 class Persistent extends Primary {
   readonly #file = path.join(process.env["KEELSON_STATE_DIR"] ?? ".", "store.json");
 
@@ -89,7 +89,7 @@ class Persistent extends Primary {
   }
 }
 
-/** Its first get returns nothing, and it crashes when it is asked after the clients' five seconds. */
+/** Returns an empty value for the first get, and crashes when the runner re-reads the key after the run. */
 class DiesWhenProbed extends Primary {
   #firstGetAt: number | undefined;
 

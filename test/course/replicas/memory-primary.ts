@@ -1,15 +1,15 @@
-// The primary of primary.ts in memory, for runs in virtual time: the lowest id serves all keys and copies puts to the
-// others, which redirect to it.
+// An in-memory version of primary.ts, for runs in virtual time. The replica with the lowest ID serves all keys and
+// copies puts to the others, which redirect clients to it.
 import type { VirtualReplica, VirtualReplicaFactory } from "../../../src/course/runner/index.ts";
 
-/** A request of a client or a message of another replica. */
+/** A client request or a peer message. */
 export type Received = Parameters<VirtualReplica["receive"]>[0];
 
-/** A replica that faulty ones inherit from. */
+/** The base class of the faulty in-memory replicas. */
 export class MemoryPrimary implements VirtualReplica {
   readonly id: string;
   readonly primary: string;
-  /** The leader that its messages name. */
+  /** The `leader` field of outgoing messages. */
   leader: string;
   protected readonly store = new Map<string, string>();
   #outbox: object[] = [];

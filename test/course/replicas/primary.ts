@@ -2,7 +2,7 @@
 // as no replica fails.
 import { createSocket } from "node:dgram";
 
-/** A message as it arrives; clients send all fields, replicas what they like. */
+/** An incoming message. Peer messages may omit fields. */
 export interface Message {
   readonly src: string;
   readonly type: string;
@@ -11,11 +11,11 @@ export interface Message {
   readonly value: string;
 }
 
-/** A replica that faulty ones inherit from; it is started by `listen`. */
+/** The base class of the faulty replicas. Call `listen` to start it. */
 export class Primary {
   readonly id: string;
   readonly primary: string;
-  /** The leader that its messages name. */
+  /** The `leader` field of outgoing messages. */
   leader: string;
   protected readonly store = new Map<string, string>();
   readonly #port: number;

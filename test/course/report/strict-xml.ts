@@ -1,7 +1,7 @@
-// Reads XML back, strictly, so that a test knows that a report is well-formed.
+// A strict XML parser, used to check that reports are well-formed.
 import assert from "node:assert/strict";
 
-/** What a text is after being written and read: characters that XML cannot hold are replaced. */
+/** Returns the expected text after an XML round trip, in which invalid characters become U+FFFD. */
 export function legal(text: string): string {
   return text.toWellFormed().replaceAll(/[^\t\n\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, "\ufffd");
 }

@@ -6,10 +6,10 @@ import { CourseReplica } from "../../../src/course/replica/course-replica.ts";
 import type { Outgoing } from "../../../src/course/replica/peer-messages.ts";
 import { courseSettings, type ReplicaSettings } from "../../../src/course/replica/settings.ts";
 
-/** What a UDP datagram holds. */
+/** The maximum UDP payload size. */
 const datagramBytesMax = 65_507;
 
-/** An answer to a client, and when and by whom it was given. */
+/** A response to a client, with its time and sender. */
 export interface Answer {
   readonly at: number;
   readonly by: string;
@@ -20,27 +20,27 @@ export interface Answer {
   readonly value?: string;
 }
 
-/** Some replicas, the messages between them, and the answers to clients. Messages take no time unless they are held. */
+/** A test cluster that records peer messages and client responses. Delivery is instant unless a message is held. */
 export class Cluster {
   readonly ids: readonly string[];
   readonly answers: Answer[] = [];
   /** Every message between replicas, lost ones too, in order. */
   readonly sent: Outgoing[] = [];
   now = 0;
-  /** Which messages between replicas get lost. */
+  /** Selects the peer messages to drop. */
   isLost: (message: Outgoing) => boolean = () => false;
-  /** Which messages between replicas are late: they arrive with `release`. */
+  /** Selects the peer messages to hold until `release` is called. */
   isHeld: (message: Outgoing) => boolean = () => false;
   readonly #replicas = new Map<string, CourseReplica>();
   readonly #paused = new Map<string, JsonObject[]>();
   readonly #disks = new Map<string, MemoryDisk>();
   readonly #settings: ReplicaSettings;
-  /** Messages on their way, in order. */
+  /** In-flight messages, in delivery order. */
   readonly #underway: (() => void)[] = [];
   #held: Outgoing[] = [];
   #isDelivering = false;
 
-  /** `late` replicas start when the test says so. */
+  /** Starts all replicas except those in `late`, which the test must start itself. */
   constructor({
     size = 5,
     settings = courseSettings,
@@ -51,7 +51,7 @@ export class Cluster {
     for (const id of this.ids) if (!late.includes(id)) this.start(id);
   }
 
-  /** Starts a replica that is not running, with what it saved before. */
+  /** Starts a stopped replica from its persisted state. */
   start(id: string): void {
     const { now } = this;
     const others = this.ids.filter((other) => other !== id);
@@ -67,7 +67,7 @@ export class Cluster {
     this.#replicas.delete(id);
   }
 
-  /** What arrives from now on waits until `resume`, and the clock of ticks stands still. */
+  /** Stops a replica's ticks, and queues its incoming messages until `resume` is called. */
   pause(id: string): void {
     this.#paused.set(id, []);
   }
@@ -84,7 +84,7 @@ export class Cluster {
     return replica;
   }
 
-  /** Lets `ms` pass. */
+  /** Advances virtual time by `ms`. */
   run(ms: number): void {
     const until = this.now + ms;
     while (this.now < until) {
@@ -96,7 +96,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time pass until `condition` holds; fails if it does not within `ms`. */
+  /** Advances time until `condition` holds; fails if it does not within `ms`. */
   runUntil(condition: () => boolean, ms = 10_000): void {
     const until = this.now + ms;
     while (!condition()) {
@@ -105,13 +105,13 @@ export class Cluster {
     }
   }
 
-  /** The living replica that leads in the highest term; "" if there is none. */
+  /** Returns the live leader with the highest term, or "" if there is none. */
   leader(): string {
     const leaders = [...this.#replicas.values()].map(({ raft }) => raft).filter(({ role }) => role === "leader");
     return leaders.sort((a, b) => b.term - a.term)[0]?.leader ?? "";
   }
 
-  /** A put of a client; returns its MID. */
+  /** Sends a client put, and returns its MID. */
   put(
     to: string,
     {
@@ -125,13 +125,13 @@ export class Cluster {
     return MID;
   }
 
-  /** A get of a client; returns its MID. */
+  /** Sends a client get, and returns its MID. */
   get(to: string, { key, MID, leader = to }: { key: string; MID: string; leader?: string }): string {
     this.receive(to, { src: "0016", dst: to, leader, type: "get", MID, key });
     return MID;
   }
 
-  /** Whatever arrives at a replica. */
+  /** Delivers a datagram to a replica, or queues it if the replica is paused. */
   receive(to: string, datagram: JsonObject): void {
     const backlog = this.#paused.get(to);
     if (backlog !== undefined) {
@@ -142,14 +142,14 @@ export class Cluster {
     this.#flush(to);
   }
 
-  /** Delivers what was held, in order, as far as `which` says. */
+  /** Delivers the held messages that match `which`, in order. */
   release(which: (message: Outgoing) => boolean = () => true): void {
     const released = this.#held.filter(which);
     this.#held = this.#held.filter((message) => !released.includes(message));
     for (const message of released) this.receive(message.dst, message);
   }
 
-  /** All answers to a MID as "type" or "type value" or "redirect leader". */
+  /** Returns all responses to a MID as "type" or "type value" or "redirect leader". */
   answersTo(MID: string): string[] {
     const words = ({ type, value, leader }: Answer) => [
       type,
@@ -166,7 +166,7 @@ export class Cluster {
     this.#isDelivering = false;
   }
 
-  /** Every datagram keeps the course's protocol, whatever the test does. */
+  /** Routes a message, and asserts that it conforms to the course's protocol. */
   #route(from: string, message: Outgoing): void {
     const text = JSON.stringify(message);
     assert.ok(Buffer.byteLength(text) <= datagramBytesMax, `a datagram of ${Buffer.byteLength(text)} bytes`);

@@ -1,13 +1,13 @@
-// Clusters of the course's replicas that are ready for a test.
+// Helpers that run a test cluster of course replicas until it has elected a leader.
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
 
-/** Virtual ms. */
+/** One minute of virtual time, in ms. */
 export const minute = 60_000;
 
 /**
- * A cluster with a leader that has just proved to lead, so that it takes a put into its log at once. Who leads depends
- * on the seed.
+ * Returns a cluster whose leader has just confirmed its leadership, and therefore appends puts immediately. The seed
+ * determines which replica is the leader.
  */
 export function elected(options: ConstructorParameters<typeof Cluster>[0] = {}): {
   readonly cluster: Cluster;

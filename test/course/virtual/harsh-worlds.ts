@@ -1,20 +1,17 @@
-// Worlds that are harsher than the course's: every fault that the runner knows, drawn at random. A world is a function
-// of its seed.
+// Generates random configs that combine all of the runner's fault types, and are more severe than the course's configs.
+// Each config is determined by its seed.
 import { Prng } from "../../../src/base/index.ts";
 import { type CourseConfig, parseConfig } from "../../../src/course/runner/index.ts";
 
-/**
- * Everything ends this long before the clients' last request is judged, ms: time enough to elect, to catch up and to
- * answer.
- */
+/** The fault-free period at the end of a run, in seconds. It leaves time to elect a leader, catch up and respond. */
 const calmS = 15;
 
 const lifetimeS = 30;
 
-/** Who may be killed, to be restarted later. */
+/** Whether replicas may be killed and restarted. */
 export type Kills = "nobody" | "anybody";
 
-/** A world with or without kills. */
+/** Generates a random config, with or without kills. */
 export function harshWorld(seed: string, { kills }: { kills: Kills }): CourseConfig {
   const random = new Prng(`${seed}/world`);
   const replicas = random.pick([3, 5, 5, 5, 7]);
@@ -42,7 +39,7 @@ export function harshWorld(seed: string, { kills }: { kills: Kills }): CourseCon
   return result.config;
 }
 
-/** Troubles one after the other or overlapping; all of them end with the lifetime. */
+/** Generates faults, which may overlap. All of them are healed by the end of the lifetime. */
 function eventsOf(random: Prng, { replicas, kills }: { replicas: number; kills: Kills }): object[] {
   const ids = Array.from({ length: replicas }, (_, at) => at.toString(16).padStart(4, "0"));
   const target = () => random.pick(["leader", "leader", "non_leader", random.pick(ids)]);

@@ -1,4 +1,4 @@
-// The clients' requests, and the checks of the answers. The test plays the host, one datagram at a time.
+// Tests the simulated clients' requests and response checks, by feeding the simulation one datagram at a time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";

@@ -1,4 +1,4 @@
-// The end of replicas and of runs. The test plays the host, one datagram at a time.
+// Tests how the simulation handles replica exits and the end of a run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";

@@ -1,4 +1,4 @@
-// The events of a config: kills, restarts, partitions. A world played by hand, one datagram at a time.
+// Tests a config's kill, restart and partition events, by feeding the simulation one datagram at a time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";

@@ -1,4 +1,4 @@
-// Replicas that are sent a message before their hello. The test plays the host, one datagram at a time.
+// Tests how the simulation handles messages to a replica that has not sent hello yet.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";

@@ -1,5 +1,4 @@
-// The network between replicas: what is counted, lost, delayed, reordered. A world played by hand, one datagram at a
-// time.
+// Tests message counting, loss, delay and reordering in the simulated network between replicas.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { started } from "./play.ts";

@@ -1,4 +1,4 @@
-// A world without processes and sockets: the test plays the host, datagram by datagram.
+// A test driver for CourseWorld that feeds it one datagram at a time, without processes or sockets.
 import assert from "node:assert/strict";
 import { parseMessage, type RequestDatagram, replicaIds } from "../../../src/course/protocol.ts";
 import { parseConfig } from "../../../src/course/runner/index.ts";
@@ -12,7 +12,7 @@ interface AnswerFields {
   readonly value?: string | undefined;
 }
 
-/** Plays the host of a world by hand. Packets are texts; times are in ms. */
+/** Acts as the host of a CourseWorld. Packets are strings, and times are in ms. */
 export class Play {
   readonly world: CourseWorld<string>;
   readonly killed: string[] = [];
@@ -55,14 +55,14 @@ export class Play {
     this.#receive(from, { src: from, dst: "FFFF", leader: "FFFF", type: "hello" }, "hello");
   }
 
-  /** Sends a message between replicas; gives the receivers that got it at once. */
+  /** Sends a peer message, and returns the replicas that received it immediately. */
   send(from: string, dst: string, { leader = "FFFF", packet = "packet" } = {}): string[] {
     const before = this.#delivered.length;
     this.#receive(from, { src: from, dst, leader, type: "test" }, packet);
     return this.#delivered.slice(before).map(({ to }) => to);
   }
 
-  /** Answers a request; gives the retry, if there is one. */
+  /** Responds to a request, and returns the client's retry, if any. */
   answer({ src: dst, dst: src, MID }: RequestDatagram, fields: AnswerFields): RequestDatagram | undefined {
     const before = this.#requests.length;
     const from = fields.src ?? src;
@@ -79,7 +79,7 @@ export class Play {
     return this.#requests.filter(({ dst }) => dst === to);
   }
 
-  /** Advances until a client asks something. */
+  /** Advances time until a client sends a request, and returns that request. */
   nextRequest(): RequestDatagram {
     const before = this.#requests.length;
     while (this.#requests.length === before && !this.finished) this.advance(this.world.nextDeadline() - this.now);
@@ -103,7 +103,7 @@ export class Play {
     return this.world.outcome().verdicts.map(({ code }) => code);
   }
 
-  /** The replicas that the verdicts of a kind are about. */
+  /** Returns the replicas that have a verdict with the given code. */
   accused(wanted: string): (string | undefined)[] {
     return this.world
       .outcome()
@@ -130,7 +130,7 @@ export class Play {
   }
 }
 
-/** A world in which all replicas have said hello and the first request is about to come. */
+/** Returns a simulation in which all replicas have sent hello, just before the first request. */
 export function started(settings: object): Play {
   const play = new Play(settings);
   for (const id of replicaIds(5)) play.hello(id);

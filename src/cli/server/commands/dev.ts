@@ -1,4 +1,4 @@
-// The command `keelson dev`: a cluster of three real members on this machine, to try things out.
+// `keelson dev`: runs a three-member development cluster on this machine.
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Command } from "commander";
@@ -63,7 +63,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const end = await Promise.race([cluster.ready, signal, cluster.failed]);
   if (end === "ready") {
     print(`ready, ${leaderText(cluster)}\n\n${whatToTry(plan, cluster.pids)}\n`);
-    // In the background: the members already serve their clients.
+    // Build the web UI in the background while the members serve clients.
     if (flags.once !== true)
       buildSiteIfStale().catch((error) => print(`cannot build the pages of /ui: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
@@ -97,7 +97,10 @@ function stopAfter(flags: DevFlags): Promise<unknown>[] {
   return seconds === undefined ? [] : [delay(seconds * 1000, undefined, { ref: false })];
 }
 
-/** The first signal stops the cluster cleanly. The second one exits at once; the members follow when they notice. */
+/**
+ * Resolves on the first signal, for a graceful shutdown. A second signal exits immediately, and the members stop when
+ * they detect that their parent has exited.
+ */
 function nextSignal(): Promise<string> {
   return new Promise((resolve) => {
     let received = 0;

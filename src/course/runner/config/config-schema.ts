@@ -1,4 +1,4 @@
-// The shape of a config file: every setting with its type, range and default. Anything else in a file is an error.
+// The config file schema: the type, range and default of every setting. Unknown settings are errors.
 import * as z from "zod";
 import { isAddress } from "../../protocol.ts";
 
@@ -73,7 +73,7 @@ const faults = z.strictObject(
   { error: "must be an object" },
 );
 
-/** A config as its file spells it, in the file's units (seconds), with the defaults filled in. */
+/** Validates a config file and fills in defaults. Keeps the file's field names and units (seconds). */
 export const configSchema = z.strictObject(
   {
     lifetime: number({ from: 5, to: 86_400, what: "a number of seconds from 5 to 86400" }),
@@ -93,7 +93,7 @@ export const configSchema = z.strictObject(
   { error: "must be a JSON object" },
 );
 
-/** What the schema gives. */
+/** A validated config file. */
 export type ConfigFile = z.output<typeof configSchema>;
 
 /** One event of a config file. */

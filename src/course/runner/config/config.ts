@@ -1,4 +1,4 @@
-// The config parser. It yields validated values in ms, or problems that name their place in the file.
+// Parses config files. Returns validated settings with times in ms, or errors with their location in the file.
 import type * as z from "zod";
 import { messageOf, parseJsonInput } from "../../../base/index.ts";
 import { type CourseAddress, isReplicaId } from "../../protocol.ts";
@@ -13,24 +13,24 @@ export interface CourseConfig {
   readonly endWaitMs: number;
   readonly replicas: number;
   readonly requests: number;
-  /** The seed to use when the command line names none. */
+  /** The seed to use if --seed is not given. */
   readonly seed?: number;
   /** Fraction of gets among the requests. */
   readonly mix: number;
   /** Probability that a delivery between replicas is lost. */
   readonly drops: number;
   readonly maxPackets: number;
-  /** Number of keys that all clients share; 0: each client has its own keys. */
+  /** The number of keys that all clients share. If 0, each client has its own keys. */
   readonly sharedKeys: number;
   readonly faults: LinkFaults;
   readonly events: readonly ConfigEvent[];
   readonly tests: Tests;
 }
 
-/** What happens to deliveries between replicas beside loss. */
+/** Network faults between replicas, other than message loss. */
 export interface LinkFaults {
   readonly delayMs: number;
-  /** A random further delay from 0 to this; it does not change the order on a link. */
+  /** The maximum additional random delay. Jitter does not reorder the messages on a link. */
   readonly jitterMs: number;
   /** Probability that a delivery is held back, by 0 to reorderMs, and may be overtaken. */
   readonly reorder: number;
@@ -42,11 +42,11 @@ export interface LinkFaults {
 /** The target of an event: a replica's id, or the leader or a non-leader at that moment. */
 export type Target = "leader" | "non_leader" | CourseAddress;
 
-/** Something that happens to the world at `atMs` since the run began. */
+/** A fault or recovery that is scheduled `atMs` after the start of the run. */
 export type ConfigEvent = { readonly atMs: number } & (
   | { readonly type: "kill_leader" | "kill_non_leader" | "part_easy" | "part_hard" | "part_end" }
   | { readonly type: "kill" | "pause"; readonly replica: Target }
-  /** Without a replica: all killed ones, all paused ones. */
+  /** If `replica` is undefined, the event applies to all killed or all paused replicas, respectively. */
   | { readonly type: "restart" | "resume"; readonly replica: Target | undefined }
   | { readonly type: "part_oneway"; readonly from: Side; readonly to: Side }
 );
@@ -54,23 +54,23 @@ export type ConfigEvent = { readonly atMs: number } & (
 /** One end of a one-way partition. "others" means all replicas that are not at the other end. */
 export type Side = readonly Target[] | "others";
 
-/** What a run is judged by. */
+/** The grading criteria of a run. */
 export interface Tests {
   /** Thresholds bonus, full, partial; `median_latency` in seconds. A metric without thresholds is not scored. */
   readonly benchmarks: { readonly [metric in Metric]?: readonly [number, number, number] };
   readonly maximumGetFailFraction: number;
   readonly maximumPutFailFraction: number;
   readonly maximumGetGenerationFailFraction: number;
-  /** How many of the messages that replicate each put alone may be saved by batching. */
+  /** The fraction of messages that batching may save, compared with replicating each put separately. */
   readonly maximumAppendsBatchedFraction: number;
 }
 
-/** A config, or what is wrong with it: one line for each problem. Warnings name settings without effect. */
+/** A valid config, or a list of one-line errors. Warnings report settings that have no effect. */
 export type ConfigResult =
   | { readonly ok: true; readonly config: CourseConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads the `text` of the config `file`; every problem begins with the file's name and the place in it. */
+/** Parses `text`, the contents of `file`. Each error starts with the file name and the location. */
 export function parseConfig(text: string, { file }: { file: string }): ConfigResult {
   let value: unknown;
   try {
@@ -85,7 +85,7 @@ export function parseConfig(text: string, { file }: { file: string }): ConfigRes
   return { ok: true, config: fromFile(parsed.data, configName(file)), warnings };
 }
 
-/** More problems than these are only counted. */
+/** The maximum number of errors to list. */
 const PROBLEMS_SHOWN = 20;
 
 function firstOf(problems: readonly string[], file: string): readonly string[] {
@@ -102,7 +102,8 @@ function configName(file: string): string {
 const MISPLACED = "maximum_get_generation_fail_fraction";
 
 /**
- * The course's own files carry one setting at the wrong level, where it never had an effect; a drop-in must read them.
+ * Removes a setting that the course's own files have at the wrong level, where it never had an effect. Keelson must
+ * accept those files to be a drop-in replacement.
  */
 function setAsideKnownMisplacement(value: unknown, file: string): { value: unknown; warnings: string[] } {
   if (typeof value !== "object" || value === null || !(MISPLACED in value)) return { value, warnings: [] };
@@ -129,7 +130,7 @@ function describeUnknown(path: readonly PropertyKey[], file: string): string {
   return `${file}: ${placeOf(path)} is not a setting here; ${advice}`;
 }
 
-/** Where each known setting belongs, in words, by its name. */
+/** Maps each setting's name to the section where it belongs, for error messages. */
 const SETTING_HOMES: ReadonlyMap<string, string> = new Map([
   ...settingsIn(configSchema, "the top level"),
   ...settingsIn(configSchema.shape.faults.unwrap(), '"faults"'),

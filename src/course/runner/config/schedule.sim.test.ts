@@ -88,8 +88,8 @@ test("losses come at about the asked rate, and not at all at rate 0", () => {
 });
 
 /**
- * Gets whose client has no acknowledged put yet, when what is sent in the 3 s after an event is acknowledged at their
- * end.
+ * Counts the gets whose client has no acknowledged put yet. Assumes that a put sent within 3 s of a fault is
+ * acknowledged 3 s after the fault.
  */
 function countStarved({ events }: CourseConfig, requests: readonly ScheduledRequest[]): number {
   const firstKeyAt = new Map<string, number>();

@@ -4,16 +4,16 @@ import { type CourseAddress, clientIds, replicaIds } from "../../protocol.ts";
 import type { ConfigEvent, CourseConfig } from "./config.ts";
 import { suppliesGets } from "./starved-gets.ts";
 
-/** One request to be made. */
+/** A scheduled client request. */
 export interface ScheduledRequest {
-  /** Its place in the schedule, from 0. */
+  /** The zero-based position in the schedule. */
   readonly index: number;
   readonly atMs: number;
   readonly client: CourseAddress;
   readonly operation: ScheduledOperation;
 }
 
-/** What a put sets. */
+/** The key and value of a scheduled put. */
 export interface ScheduledPut {
   readonly type: "put";
   readonly key: string;
@@ -21,14 +21,15 @@ export interface ScheduledPut {
 }
 
 /**
- * A put is fully determined. A get picks one of the acknowledged keys by `choice`, a number in [0, 1). If there is none
- * yet, the client puts `instead`, as in the original, whose rate of starved runs follows from that.
+ * A put is fully determined in advance. A get selects an acknowledged key at run time using `choice`, a number in [0,
+ * 1). If no key has been acknowledged yet, the client sends the put `instead`. The original simulator does the same,
+ * which determines how often a run generates too few gets.
  */
 export type ScheduledOperation =
   | ScheduledPut
   | { readonly type: "get"; readonly choice: number; readonly instead: ScheduledPut };
 
-/** One event, with the replicas in the seeded order in which it prefers its victims or members. */
+/** A config event, with a seeded replica order that is used to choose its targets or partition members. */
 export interface ScheduledEvent {
   readonly event: ConfigEvent;
   readonly order: readonly CourseAddress[];
@@ -46,12 +47,15 @@ const OVERWRITE_PROBABILITY = 0.5;
 const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 const HEX = "0123456789abcdef";
 
-/** Some configs starve their gets with any seed. After this many draws, the last one is used. */
+/**
+ * The maximum number of attempts to generate requests. Some configs have too many gets without a key for every seed, so
+ * the last attempt is accepted.
+ */
 const DRAWS_MAX = 20;
 
 /**
- * The schedule of `config` with `seed`: equal arguments give equal schedules. Requests are redrawn as long as too many
- * gets would find no acknowledged key, which would fail any replica.
+ * Generates a deterministic schedule from `config` and `seed`. Regenerates the requests if too many gets would have no
+ * acknowledged key to read, because no replica could pass such a run.
  */
 export function makeSchedule(config: CourseConfig, seed: string): Schedule {
   let requests = drawRequests(config, seed);
@@ -86,7 +90,7 @@ function drawRequests(config: CourseConfig, seed: string): ScheduledRequest[] {
   });
 }
 
-/** Chooses the keys of puts: a client's own, new or used before; or one of the keys that all share. */
+/** Chooses the key of each put: a shared key if configured, and otherwise a new or reused key of that client. */
 class KeyChooser {
   readonly #random: Prng;
   readonly #shared: readonly string[];
@@ -98,7 +102,7 @@ class KeyChooser {
     this.#shared = Array.from({ length: config.sharedKeys }, () => randomKey(random));
   }
 
-  /** A key that no other put names, or one of the shared ones. */
+  /** Returns a shared key if configured, and otherwise a key that no other put uses. */
   chooseUnused(): string {
     return this.#shared.length > 0 ? this.#random.pick(this.#shared) : randomKey(this.#random);
   }
@@ -121,7 +125,7 @@ function makeEvents(config: CourseConfig, seed: string): ScheduledEvent[] {
   }));
 }
 
-/** A key or a value, by default as long as the course's. */
+/** Generates a key or value. The default length matches the course's simulator. */
 export function randomKey(random: Prng, length = 32): string {
   return randomText(random, { length, alphabet: ALPHANUMERIC });
 }

@@ -1,15 +1,15 @@
-// A prediction, from the schedule alone, of how many gets will find no acknowledged key to read.
+// Predicts from a schedule how many gets will be starved, meaning that they have no acknowledged key to read.
 import type { CourseAddress } from "../../protocol.ts";
 import type { CourseConfig } from "./config.ts";
 
-/** What matters here of a scheduled request. */
+/** The request fields that the prediction needs. */
 interface Request {
   readonly atMs: number;
   readonly client: CourseAddress;
   readonly operation: { readonly type: "get" | "put" };
 }
 
-/** A put is taken to be acknowledged after this time, which is plenty for a cluster in calm times. */
+/** The assumed time to acknowledge a put, which is generous for a healthy cluster. */
 const ACKNOWLEDGEMENT_MS = 1000;
 
 /** A kill or a partition may keep clients waiting for this long: through an election, or until the partition ends. */
@@ -25,14 +25,14 @@ export function suppliesGets(config: CourseConfig, requests: readonly Request[])
   return countStarvedGets(config, requests) <= config.tests.maximumGetGenerationFailFraction * gets;
 }
 
-/** The gets that find no key with any replica: each is the first request of an owner of keys. */
+/** Counts the gets that are starved regardless of the replica, because no request precedes them for their keys. */
 export function countKeylessGets(config: CourseConfig, requests: readonly Request[]): number {
   const byOwner = Map.groupBy(requests, ({ client }) => ownerOf(config, client));
   return [...byOwner.values()].filter(([first]) => first?.operation.type === "get").length;
 }
 
 function countStarvedGets(config: CourseConfig, requests: readonly Request[]): number {
-  /** When the first put of each owner of keys is acknowledged. */
+  /** The time at which each key owner's first put is acknowledged. */
   const suppliedAt = new Map<string, number>();
   let starved = 0;
   for (const { atMs, client, operation } of requests) {
@@ -45,7 +45,7 @@ function countStarvedGets(config: CourseConfig, requests: readonly Request[]): n
   return starved;
 }
 
-/** With shared keys all clients are one owner. */
+/** Returns the owner of a client's keys: the client itself, or "all" if keys are shared. */
 function ownerOf({ sharedKeys }: CourseConfig, client: CourseAddress): string {
   return sharedKeys > 0 ? "all" : client;
 }

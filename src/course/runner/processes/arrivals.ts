@@ -3,7 +3,7 @@
 // hello.
 import type { CourseAddress } from "../../protocol.ts";
 
-/** Gathers datagrams until they are taken. */
+/** Buffers datagrams until `take` is called. */
 export class Arrivals<Datagram> {
   #bySender = new Map<CourseAddress, Datagram[]>();
 
@@ -17,7 +17,7 @@ export class Arrivals<Datagram> {
     else earlier.push(datagram);
   }
 
-  /** Takes out everything: the first datagram of each replica, then the second of each, and so on. */
+  /** Drains the queue. Returns the first datagram of each replica, then the second of each, and so on. */
   take(): { readonly from: CourseAddress; readonly datagram: Datagram }[] {
     const queues = [...this.#bySender].map(([from, datagrams]) =>
       datagrams.map((datagram, round) => ({ from, datagram, round })),

@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 
 /** The events of a channel. */
 export interface ChannelListener {
-  /** One message of the replica. `port` is its source on UDP. */
+  /** Called for each message from the replica. `port` is the UDP source port. */
   datagram(bytes: Buffer, port?: number): void;
   /** The runner could not send a message to the replica. */
   sendFailed(error: Error, bytes: number): void;
@@ -15,9 +15,9 @@ export interface Channel {
   readonly usesPipes: boolean;
   /** The arguments that follow the replica's command. */
   readonly args: readonly string[];
-  /** Begins with a new process. */
+  /** Connects the channel to a newly started process. */
   attach(child: ChildProcess): void;
-  /** Never blocks, and never throws. */
+  /** Sends a message to the replica. Never blocks or throws. */
   send(message: Buffer | string): void;
   close(): void;
 }

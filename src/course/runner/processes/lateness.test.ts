@@ -1,4 +1,4 @@
-// The runner's lateness: how it is measured, and how little of a trace it takes.
+// Tests how the runner measures event loop lag and records it in the trace.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { StallAnnotator, watchLateness } from "./lateness.ts";

@@ -1,5 +1,5 @@
-// A monitor of the runner's own lateness. Every message passes through the runner, so replicas take its stalls for a
-// silent leader.
+// Monitors the runner's event loop lag ("lateness"). Every message passes through the runner, so replicas mistake its
+// stalls for a leader failure.
 import type { AnnotationEvent } from "../../../lab/trace/index.ts";
 
 const PERIOD_MS = 10;
@@ -7,17 +7,17 @@ const PERIOD_MS = 10;
 /** Timers fire up to this late on a quiet machine. */
 const NOTICEABLE_MS = 3;
 
-/** Less lateness than this is carried over to the next annotation. */
+/** Accumulated lag below this threshold is carried over to the next annotation. */
 const ANNOTATED_MS = 100;
 
 /** Short stalls are annotated at most this often. */
 const ANNOTATION_PERIOD_MS = 1000;
 
 /**
- * Calls back whenever a periodic timer fires noticeably late. Returns the function that stops it.
+ * Calls `onLate` whenever a periodic timer fires noticeably late. Returns a function that stops monitoring.
  *
- * `lateMs` is the whole delay. `starvedMs` is the part that this process did not spend computing: a replica that floods
- * the runner makes it late on a quiet machine, too.
+ * `lateMs` is the total delay, and `starvedMs` is the part during which this process used no CPU. The distinction
+ * matters because a replica that floods the runner causes lag even on an idle machine.
  */
 export function watchLateness(onLate: (lateMs: number, starvedMs: number) => void): () => void {
   let previous = readClocks();
@@ -35,14 +35,14 @@ export function watchLateness(onLate: (lateMs: number, starvedMs: number) => voi
   };
 }
 
-/** Records the time for which the runner is starved as annotations of a trace. Returns the function that stops it. */
+/** Records the runner's CPU starvation as trace annotations. Returns a function that stops recording. */
 export function traceLateness(now: () => number, record: (event: AnnotationEvent) => void): () => void {
   const stalls = new StallAnnotator(record);
   return watchLateness((_, starvedMs) => stalls.add({ at: now(), starvedMs }));
 }
 
 /**
- * Sums up stalls, so that a trace gets at most one annotation per 100 ms of lateness, and one per second under steady
+ * Batches stalls, so that a trace gets at most one annotation per 100 ms of lateness, and one per second under steady
  * load.
  */
 export class StallAnnotator {
@@ -55,7 +55,7 @@ export class StallAnnotator {
     this.#record = record;
   }
 
-  /** Takes a stall that has just ended. */
+  /** Records a stall that has just ended. */
   add({ at, starvedMs }: { readonly at: number; readonly starvedMs: number }): void {
     this.#totalMs += starvedMs;
     this.#longestMs = Math.max(this.#longestMs, starvedMs);

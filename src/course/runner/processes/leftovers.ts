@@ -1,28 +1,28 @@
-// The cleanup of processes that replicas started in their own sessions. Signals to a replica's process group miss them,
-// and they would keep its port. They are found in /proc by an inherited environment variable. Without /proc (macOS),
-// they survive.
+// Kills processes that replicas started in separate sessions. Such processes do not receive signals sent to the
+// replica's process group, and would keep its port open. We find them in /proc by a marker in their inherited
+// environment. On systems without /proc (macOS), they survive.
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 
-/** The variable's name. */
+/** The environment variable that holds the marker. */
 export const MARK_VARIABLE = "KEELSON_RUN";
 
-/** The prefix of the marks of all processes that this program starts. */
+/** The marker prefix shared by all descendants of this process. */
 export const PROGRAM_MARK = `${randomUUID()}:`;
 
-/** The mark of everything that belongs to the run in `directory`, an absolute path. */
+/** Returns the marker for the processes of the run in `directory`, an absolute path. */
 export function runMark(directory: string): string {
   return `${PROGRAM_MARK}${directory}:`;
 }
 
-/** Kills all processes whose mark begins with `mark`. */
+/** Kills all processes whose marker starts with `mark`. */
 export function killMarked(mark: string): void {
   for (const pid of processIds()) {
     if (!variablesOf(pid).some((variable) => variable.startsWith(`${MARK_VARIABLE}=${mark}`))) continue;
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It has ended meanwhile.
+      // The process has already exited.
     }
   }
 }
@@ -35,7 +35,7 @@ function processIds(): number[] {
   }
 }
 
-/** Empty for processes of other users, and for those that have just ended. */
+/** Returns a process's environment, or an empty list if the process has exited or belongs to another user. */
 function variablesOf(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");

@@ -1,24 +1,24 @@
-// A protocol of lines on stdin and stdout, as the host of a run uses it.
+// The adapter interface for replicas that use a line-based protocol on stdin and stdout, such as Maelstrom.
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import type { CourseAddress, ParsedDatagram, RequestDatagram } from "../../protocol.ts";
 
-/** A replica's line as a message of the course. */
+/** A replica's output line, translated to a course message. */
 export interface ParsedLine {
   readonly parsed: ParsedDatagram;
   /** For a message to another replica: the line for its receiver, and the function to call at each delivery. */
   readonly relay?: { readonly line: string; onDelivery(): void };
 }
 
-/** Translates between one run's lines and the course's messages, which are all that a world knows. */
+/** Translates between protocol lines and course messages. The simulation handles only course messages. */
 export interface LineProtocol {
-  /** The first line for a replica. */
+  /** Returns the first line to send to a replica. */
   greeting(id: CourseAddress): string;
-  /** Reads a line of the replica `from`. Returns undefined if the line has no effect. */
+  /** Parses a line from the replica `from`. Returns undefined if the line has no effect. */
   parse(line: string, from: CourseAddress): ParsedLine | undefined;
-  /** The line of a client's request. */
+  /** Encodes a client request as a line. */
   encode(request: RequestDatagram): string;
-  /** An event as the run's files show it, with this protocol's messages and words. */
+  /** Converts an event to this protocol's messages and terminology, for the log and trace files. */
   shown(event: TraceEvent): TraceEvent;
-  /** A sentence on why the translation may have missed a leader so far, if it may have. */
+  /** If the adapter may have failed to detect a leader, returns a sentence that explains why. */
   doubt(): string | undefined;
 }

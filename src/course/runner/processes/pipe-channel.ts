@@ -3,12 +3,14 @@ import type { ChildProcess } from "node:child_process";
 import type { Writable } from "node:stream";
 import type { Channel, ChannelListener } from "./channel.ts";
 
-/** Bounds the runner's memory: the input that a paused or slow process hasn't read, and an output line without end. */
+/** Limits the memory used for input that a paused or slow process has not read, and for an unterminated output line. */
 export const PIPE_BYTES_MAX = 64 * 1024 * 1024;
 
 const NEWLINE = 0x0a;
 
-/** Input waits in memory while the pipe is full, so a process that doesn't read never stalls the runner. */
+/**
+ * A channel that buffers input while the pipe is full, so that a process that stops reading cannot stall the runner.
+ */
 export class PipeChannel implements Channel {
   readonly usesPipes = true;
   readonly args = [];
@@ -28,7 +30,8 @@ export class PipeChannel implements Channel {
   attach({ stdin, stdout }: Pick<ChildProcess, "stdin" | "stdout">): void {
     this.#stdin = stdin ?? undefined;
     this.#takeLine();
-    // The process has exited or closed its stdin. The world learns that from the process itself, or from its silence.
+    // The process has exited or closed its stdin. The runner detects this from the exit event or from missing
+    // responses.
     stdin?.on("error", () => {});
     stdout?.on("data", (chunk: Buffer) => this.#receive(chunk));
     this.send(this.#greeting);

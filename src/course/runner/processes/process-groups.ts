@@ -1,4 +1,4 @@
-// The process groups of running replicas. None of them outlives this process, however it exits.
+// Tracks the process groups of running replicas, and ensures that they are killed when this process exits.
 import { type ChildProcess, spawn } from "node:child_process";
 import { killMarked, MARK_VARIABLE, PROGRAM_MARK } from "./leftovers.ts";
 
@@ -27,7 +27,7 @@ done`;
 
 let watchdog: ChildProcess | undefined;
 
-/** Notes a group, named by the process that leads it. */
+/** Registers a process group by the PID of its leader. */
 export function addGroup(pid: number): void {
   living.add(pid);
   watchdog ??= startWatchdog();
@@ -44,13 +44,13 @@ export function dissolveGroup(pid: number): void {
   watchdog?.stdin?.write(`-${pid}\n`);
 }
 
-/** Kills every replica that this program started, at once. For signals and the end of the program. */
+/** Immediately kills every replica that this process started. Called from signal and exit handlers. */
 export function killAllReplicas(): void {
   for (const pid of living) signalGroup(pid, "SIGKILL");
   killMarked(PROGRAM_MARK);
 }
 
-/** Signals all processes of a group; a group that is gone already is all right. */
+/** Sends a signal to a process group. Does nothing if the group no longer exists. */
 export function signalGroup(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(-pid, signal);
@@ -59,7 +59,7 @@ export function signalGroup(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Where there is no shell, replicas outlive a program that was ended by SIGKILL, and nothing else changes. */
+/** Starts the watchdog. A missing shell is tolerated: replicas are then orphaned only if this process gets SIGKILL. */
 function startWatchdog(): ChildProcess {
   const args = ["-c", WATCHDOG, "watchman", `${MARK_VARIABLE}=${PROGRAM_MARK}`];
   const child = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });

@@ -1,5 +1,5 @@
-// The host for real replica processes. It moves datagrams between channels and the pure world, and performs the world's
-// effects.
+// Runs replicas as real processes. The host passes datagrams between their channels and the world (the simulated
+// clients and network, which perform no I/O), and executes the effects that the world requests.
 import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
@@ -30,20 +30,20 @@ import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";
 import { UdpChannel } from "./udp-channel.ts";
 
-/** The replicas of one run, and its files. */
+/** The replica command and output paths of one run. */
 export interface ProcessHostOptions {
   readonly seed: string;
   readonly command: ReplicaCommand;
   /** The replicas' protocol on stdin and stdout. Default: the course's, over UDP. */
   readonly lines?: LineProtocol | undefined;
-  /** Where log and state go, and the replicas' working directory; made if missing. */
+  /** The replicas' working directory, which also holds logs and state. Created if missing. */
   readonly directory: string;
   /** The directory of all runs. Default: the parent of `directory`. */
   readonly outDirectory?: string;
   readonly traceFile?: string | undefined;
   /** Receives every event, the replicas' output included. */
   readonly observe: (event: TraceEvent) => void;
-  /** Receives the events as the trace file has them, but always in the course's protocol. */
+  /** Receives the events that are written to the trace file, but always in the course's protocol. */
   readonly traced?: (event: TraceEvent) => void;
 }
 
@@ -55,7 +55,7 @@ interface Datagram {
 /** A slower exit gets a warning, because the original simulator stalls meanwhile. */
 const SLOW_TERMINATION_MS = 300;
 
-/** The processes of one world. Call `run`, `stop` and `close`, in this order. */
+/** Manages the replica processes of one run. Call `run`, `stop` and `close`, in this order. */
 export class ProcessHost<World extends HostedWorld<Buffer>> {
   readonly world: World;
   readonly #options: ProcessHostOptions;
@@ -65,17 +65,17 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   readonly #onDelivery = new WeakMap<Buffer, () => void>();
   readonly #terminations: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
-  /** The mark that every process started by a replica inherits. */
+  /** The environment marker that every process started by a replica inherits. */
   readonly #mark: string;
   #machine: HostedMachine<Buffer>;
   #startedAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
-  /** What the timer is set for. */
+  /** The deadline of the current timer. */
   #timerDue = Number.POSITIVE_INFINITY;
   #finish: () => void = () => {};
   #tidyDirectory: () => Promise<void> = async () => {};
 
-  /** Throws RunDirectoryError when the run's directory or its files cannot be had. */
+  /** Throws RunDirectoryError when the run's directory or its files are unavailable. */
   constructor(options: ProcessHostOptions, makeWorld: (observers: WorldObservers) => World) {
     this.#options = options;
     const { directory, traceFile, lines, observe: notify, traced = () => {} } = options;
@@ -96,7 +96,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     return performance.now() - this.#startedAt;
   }
 
-  /** Begins the trace with `runEvent`, starts the replicas, and runs the world until it finishes. Returns the time. */
+  /** Writes `runEvent` to the trace, starts the replicas, and runs the simulation. Returns its end time in ms. */
   async run(runEvent: RunEvent): Promise<number> {
     this.#tidyDirectory = await this.#prepareDirectory().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
@@ -122,7 +122,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     await finished;
   }
 
-  /** Ends all processes, within seconds whatever they do. */
+  /** Terminates all replica processes. Finishes within seconds even if they ignore SIGTERM. */
   async stop(): Promise<void> {
     for (const id of this.world.fleet.ids) this.#end(id);
     await Promise.all(this.#terminations);
@@ -138,7 +138,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     this.#reportRecorderFailure(verdict?.endedAt ?? this.now());
   }
 
-  /** Prepares the run's directory for the replicas. Returns the function that cleans it up after them. */
+  /** Prepares the run's directory. Returns a cleanup function to call after the replicas have exited. */
   async #prepareDirectory(): Promise<() => Promise<void>> {
     const { directory, outDirectory, command } = this.#options;
     const { project } = command;
@@ -146,7 +146,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     for (const id of replicas) mkdirSync(this.#stateDirectory(id), { recursive: true });
     const before = readdirSync(directory);
     const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, outDirectory, replicas });
-    // Noted first, because an interrupted run leaves its copy behind.
+    // Record the file names before copying, so that the next run can clean up if this run is interrupted.
     if (project !== undefined) noteLeftovers(directory, { names: readdirSync(project), before });
     await copy?.make();
     return async () => {
@@ -166,7 +166,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     for (const id of ids) this.#replicas.set(id, await this.#open(id));
     for (const replica of this.#replicas.values()) await replica.start();
     for (const replica of this.#replicas.values()) replica.release();
-    // As in the original, the time until clients ask begins when all processes do. None of them has been heard yet.
+    // As in the original simulator, start_wait begins once all processes have started. No message has been received
+    // yet.
     this.#startedAt = performance.now();
     this.#act();
   }
@@ -212,7 +213,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     return socket;
   }
 
-  /** A datagram is handled once everything that has arrived with it is read. */
+  /** Queues a datagram until all sockets have been read in this event loop iteration. */
   #arrived(from: CourseAddress, datagram: Datagram): void {
     if (this.#arrivals.isEmpty) {
       setImmediate(() => {

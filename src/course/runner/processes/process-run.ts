@@ -1,4 +1,4 @@
-// One run of a config on real processes: its world, its probes, its judgement and its diagnosis.
+// Runs one config on real processes, re-reads any keys that returned wrong values, and grades and diagnoses the result.
 import { type Cause, diagnosing, Recording, textWithStderr } from "../../../lab/explain/index.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
@@ -8,12 +8,12 @@ import { CourseWorld, type RunProgress } from "../world/world.ts";
 import { finishInTurns } from "./in-turns.ts";
 import { ProcessHost, type ProcessHostOptions } from "./process-host.ts";
 
-/** One run to be made. */
+/** The options of one run. */
 export interface ProcessRunOptions extends Omit<ProcessHostOptions, "traced"> {
   readonly config: CourseConfig;
   readonly configPath: string;
   readonly strict?: boolean | undefined;
-  /** The command that makes this run again. */
+  /** The command that replays this run. */
   readonly replay: string;
   /** The command that shows the run's log, without its filters. */
   readonly logCommand: string;
@@ -25,10 +25,10 @@ export interface ProcessRunOptions extends Omit<ProcessHostOptions, "traced"> {
 export class ProcessRun {
   readonly #options: ProcessRunOptions;
   readonly #host: ProcessHost<CourseWorld<Buffer>>;
-  /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
+  /** The same events as in the trace file, so that diagnosing the file later gives the same result. */
   readonly #recording = new Recording({ skipsRetries: true });
 
-  /** Throws RunDirectoryError when the run's directory or its files cannot be had. */
+  /** Throws RunDirectoryError when the run's directory or its files are unavailable. */
   constructor(options: ProcessRunOptions) {
     const { config, seed, strict } = options;
     this.#options = options;
@@ -44,7 +44,7 @@ export class ProcessRun {
     return { ...world.progress, now: this.#host.now(), endsAt: world.endsAt };
   }
 
-  /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
+  /** Executes the run. Finishes within seconds of the configured duration, even if the replicas misbehave. */
   async run(): Promise<RunResult> {
     const { config, seed, producer, replay } = this.#options;
     const host = this.#host;
@@ -76,7 +76,7 @@ export class ProcessRun {
   }
 }
 
-/** A cause as results hold it, with the command that shows it in the run's log. */
+/** Converts a cause to its report form, adding the command that shows the relevant part of the log. */
 function reported(cause: Cause, logCommand: string): NonNullable<RunResult["causes"]>[number] {
   const { kind, certainty, show } = cause;
   const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;

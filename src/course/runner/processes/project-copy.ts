@@ -1,23 +1,23 @@
-// A copy of the user's project in a run's directory, for commands that look for files in their working directory.
+// Copies the user's project to a run's directory, for commands that look for files in their working directory.
 //
-// Links to the project's files would do for reading, but a replica that writes `data/log.json` would write through
-// them, into the project and into every other run. So files are copied. Only what tools own, or what is too large, is
-// linked. When the run is over the copy is removed, and the files that replicas created or changed remain.
+// Symlinks would be enough for reading, but a replica that writes `data/log.json` would modify the project and affect
+// every other run. Files are therefore copied, except for dependencies, hidden files and large entries, which are
+// linked. After the run, the copy is removed, but files that replicas created or modified are kept.
 import { constants, type Dirent, existsSync } from "node:fs";
 import { copyFile, lstat, mkdir, readdir, realpath, rmdir, symlink, unlink, utimes } from "node:fs/promises";
 import path from "node:path";
 import type { CourseAddress } from "../../protocol.ts";
 import { isRunDirectory, isRunnersFile } from "./run-directory.ts";
 
-/** Dependencies, build caches and hidden files: large or private, and no place for a replica's files. */
+/**
+ * Dependencies, build caches and hidden files are linked: they are large or private, and should hold no replica data.
+ */
 const LINKED = /^(?:node_modules|venv|target|\..*)$/;
 const LEFT_OUT = /^(?:\.git|__pycache__)$/;
 
-/**
- * The most that one entry of the project may take to be copied. The command may have been typed in a home directory.
- */
+/** The size limit for copying one top-level entry. The "project" could be the user's entire home directory. */
 const ENTRY_MAX: Size = { files: 1000, bytes: 64 * 1024 * 1024 };
-/** And all entries together. */
+/** The size limit for the whole copy. */
 const TOTAL_MAX: Size = { files: 5000, bytes: 256 * 1024 * 1024 };
 
 interface Size {
@@ -25,7 +25,7 @@ interface Size {
   bytes: number;
 }
 
-/** One thing to create; `name` is relative to the project. */
+/** A directory, file or symlink to create. `name` is relative to the project. */
 interface Item {
   readonly name: string;
   readonly kind: "folder" | "file" | "link";
@@ -45,7 +45,7 @@ export class ProjectCopy {
   readonly #directory: string;
   readonly #outDirectory: string;
   readonly #replicas: readonly CourseAddress[];
-  /** What was created, parents first, with each file's state then. */
+  /** The created items, parents first. `stamp` is used to detect later changes to a file. */
   readonly #made: (Item & { readonly stamp?: string })[] = [];
 
   constructor({ project, directory, outDirectory = path.dirname(directory), replicas }: ProjectCopyOptions) {
@@ -55,10 +55,7 @@ export class ProjectCopy {
     this.#replicas = replicas;
   }
 
-  /**
-   * Makes the copy. What the run's directory already has is kept. Rejects with the file system's error when it cannot
-   * be written.
-   */
+  /** Creates the copy without overwriting existing files. Rejects with a file system error if writing fails. */
   async make(): Promise<void> {
     const out = await realpath(this.#outDirectory);
     const total = { ...TOTAL_MAX };
@@ -74,7 +71,7 @@ export class ProjectCopy {
     }
   }
 
-  /** Removes what the replicas have not changed. Never rejects. */
+  /** Removes the copied files that the replicas have not modified. Never rejects. */
   async remove(): Promise<void> {
     for (const { name, kind, stamp } of this.#made.splice(0).reverse()) {
       const file = path.join(this.#directory, name);
@@ -82,13 +79,14 @@ export class ProjectCopy {
         if (kind === "folder") await rmdir(file);
         else if ((await stampOf(file)) === stamp) await unlink(file);
       } catch {
-        // A replica has removed it, or has put files into the folder.
+        // A replica has deleted the item, or has added files to the directory.
       }
     }
   }
 
   /**
-   * The items for one entry, paid from `left`; undefined if that does not suffice. Rejects if a part cannot be read.
+   * Lists the items to create for one entry, and deducts their size from the budget `left`. Returns undefined if they
+   * exceed the budget. Rejects if any part is unreadable.
    */
   async #plan(entry: Dirent, context: { readonly left: Size; readonly out: string }): Promise<Item[] | undefined> {
     const { left, out } = context;
@@ -111,7 +109,10 @@ export class ProjectCopy {
     return items;
   }
 
-  /** `0001` or `state-0001.json` is left over from a run elsewhere; the course's simulator deletes the former, too. */
+  /**
+   * Whether a name contains a replica ID. Files such as `0001` or `state-0001.json` are left over from an earlier run;
+   * the course's simulator also deletes the former.
+   */
   #isOfReplica(name: string): boolean {
     return name.split(/[^0-9A-F]/).some((word) => this.#replicas.includes(word));
   }
@@ -129,7 +130,10 @@ export class ProjectCopy {
   }
 }
 
-/** Keeps the times, by which make and cargo decide what to build. False if the source is unreadable or gone. */
+/**
+ * Copies a file and preserves its timestamps, which make and cargo use to decide what to rebuild. Returns false if the
+ * source is unreadable or missing.
+ */
 async function copyWithTimes(source: string, copy: string): Promise<boolean> {
   try {
     const { atimeMs, mtimeMs } = await lstat(source);
@@ -142,7 +146,7 @@ async function copyWithTimes(source: string, copy: string): Promise<boolean> {
   }
 }
 
-/** Changes when the file is written or replaced. */
+/** Returns a fingerprint that changes when the file is modified or replaced. */
 async function stampOf(file: string): Promise<string> {
   const { ino, size, mtimeMs } = await lstat(file);
   return `${ino}/${size}/${mtimeMs}`;

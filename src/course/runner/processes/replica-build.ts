@@ -1,7 +1,7 @@
-// The build of a replica whose command would compile it: `go run` and `cargo run`.
+// Precompiles replicas that are started with `go run` or `cargo run`.
 //
-// Five replicas that compile side by side say hello seconds apart, which fails the run. So the compiler runs once,
-// before the first run.
+// If five replicas compiled concurrently, they would send hello seconds apart, which fails the run. We therefore run
+// the compiler once, before the first run.
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

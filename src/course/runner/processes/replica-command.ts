@@ -1,25 +1,25 @@
-// The replica's command: from the text of --replica to a program that can be started in a run's directory.
+// Resolves the value of --replica to a command that can be started in a run's directory.
 //
-// Replicas run in the run's directory, so that the files they write stay apart. The command's paths are relative to the
-// project, the directory in which it was typed. `python3 kv.py` names all its paths, and they are made absolute.
-// `python3 -m kv`, `make run` or a shell script look for files in their working directory, so they get a copy of the
-// project there (project-copy.ts).
+// Each run has its own working directory, which isolates the files that replicas write. However, paths in the command
+// are relative to the project (the user's current directory). For a command with explicit paths, such as `python3
+// kv.py`, we make the paths absolute. Commands such as `python3 -m kv`, `make run` and shell scripts look for files in
+// their working directory, so they get a copy of the project (project-copy.ts).
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 import { isShell, isShellScript, scriptProblem } from "./script-file.ts";
 
-/** A program and its first arguments; port and ids follow. */
+/** A program and its initial arguments. The runner appends the port and the replica IDs. */
 export interface ReplicaCommand {
   readonly program: string;
   readonly args: readonly string[];
-  /** As the user gave it. */
+  /** The command as the user typed it. */
   readonly text: string;
   /** The directory whose files the program expects in its working directory, if any. */
   readonly project?: string | undefined;
 }
 
-/** A command, or in one line why it cannot be started. */
+/** A resolved command, or a one-line error. */
 export type ReplicaCommandResult =
   | { readonly ok: true; readonly command: ReplicaCommand }
   | { readonly ok: false; readonly problem: string };
@@ -42,7 +42,7 @@ export function resolveReplica(text: string): ReplicaCommandResult {
   const fault = programProblem(program) ?? argumentProblem(name, args);
   if (fault !== undefined) return problem(fault);
   const project = needsProject(name, args) ? process.cwd() : undefined;
-  // In `make run` and `java -cp out Replica` the last word is no path, even if a file has that name.
+  // In `make run` and `java -cp out Replica` the last word is not a path, even if a file has that name.
   const hasNames = project !== undefined || args.some((_, at) => isPathList(args, at));
   const absolute = args.map((arg, at) => {
     if (isPathList(args, at))

@@ -27,7 +27,7 @@ export interface ReplicaProcessOptions {
 
 /** The way a process exited after SIGTERM. */
 export interface ExitReport {
-  /** From SIGTERM to the end of the process. */
+  /** The time from SIGTERM to exit. */
   readonly tookMs: number;
   /** Whether SIGKILL was needed. */
   readonly ignoredSigterm: boolean;
@@ -45,7 +45,7 @@ const STDERR_TAIL_CHARACTERS = 400;
  */
 const GATE = 'read line <&3; exec "$@" 3<&-';
 
-/** A replica; it can be started again after it was ended. */
+/** A replica process that can be terminated and restarted. */
 export class ReplicaProcess {
   readonly #options: ReplicaProcessOptions;
   #child: ChildProcess | undefined;
@@ -69,11 +69,11 @@ export class ReplicaProcess {
     }
   }
 
-  /** Lets the program begin. */
+  /** Tells the shell wrapper to execute the replica's program. */
   release(): void {
     const gate = this.#child?.stdio[3];
     if (!(gate instanceof Writable)) return;
-    gate.on("error", ignoreResult); // the process may have ended
+    gate.on("error", ignoreResult); // the process may have exited
     gate.end("\n");
   }
 
@@ -89,18 +89,18 @@ export class ReplicaProcess {
     if (this.#child?.pid !== undefined) signalGroup(this.#child.pid, "SIGCONT");
   }
 
-  /** Ends the process: SIGTERM, and SIGKILL when that does not help in time. Never waits longer. */
+  /** Sends SIGTERM, followed by SIGKILL if the process has not exited within SIGTERM_TIMEOUT_MS. */
   end(): Promise<ExitReport> {
     this.#termination ??= this.#terminate();
     return this.#termination;
   }
 
-  /** Closes the channel; the process must have ended. */
+  /** Closes the channel; the process must have exited. */
   close(): void {
     this.#options.channel.close();
   }
 
-  /** Some failures are thrown (arguments that are too long), others come as an event (no such program). */
+  /** Spawns the wrapper. Some failures throw (arguments too long), while others emit "error" (no such program). */
   #spawn(): ChildProcess {
     const { command, channel, directory, environment } = this.#options;
     const program = [command.program, ...command.args, ...channel.args];

@@ -1,27 +1,26 @@
-// The directory of one run: made, cleared of an earlier run's state, and claimed, so that two runs never mix their
-// files.
+// Creates a run's directory, clears earlier state, and locks the directory so that two runs never share files.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { messageOf, UsageError } from "../../../base/index.ts";
 import { GZIPPED_TRACE_FILE, LOG_FILE, REPLICA_LOG, TRACE_FILE } from "../../log/index.ts";
 
-/** Where replicas keep what is to outlive a restart, one folder each. */
+/** The directory for persistent replica state, with one subdirectory per replica. */
 export const STATE_FOLDER = "state";
 
-/** Everything known about the run, once it is over. */
+/** The file that holds the finished run's result. */
 export const RESULT_FILE = "result.json";
 
 /**
- * Lists what a run left beside the runner's files, for the next run in the directory to delete. A user's files are not
- * on it.
+ * Lists the files that the replicas and the project copy left behind, so that the next run can delete them. The user's
+ * own files are never listed.
  */
 const LEFTOVERS_FILE = ".replica-files";
 
 /** Identifies the process that uses the directory, by its id and start time. Removed when the run is over. */
 const CLAIM_FILE = "running.pid";
 
-/** A directory that cannot be used, in one line for its user. */
+/** A user-facing error for a run directory that cannot be used. */
 class RunDirectoryError extends UsageError {
   override readonly name = "RunDirectoryError";
 }
@@ -39,7 +38,7 @@ export function isRunDirectory(directory: string): boolean {
 }
 
 /**
- * Notes `names` for the next run to delete, except the runner's and those that were there `before` the replicas
+ * Records `names` for the next run to delete. Skips the runner's own files and those that existed `before` the replicas
  * started.
  */
 export function noteLeftovers(
@@ -104,13 +103,13 @@ function livingHolder(directory: string): number | undefined {
 }
 
 /**
- * When a process was started, in the system's own words: clock ticks since boot, or a date. Undefined when there is no
- * such process.
+ * Returns a process's start time in a platform-specific format: clock ticks since boot, or a date. Returns undefined if
+ * the process does not exist.
  */
 function startTimeOf(pid: number): string | undefined {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The second field is the program's name in parentheses, and may hold anything. The 22nd is the start.
+    // Field 2 is the program name in parentheses, which may contain any character. Field 22 is the start time.
     return fields.slice(fields.lastIndexOf(")") + 2).split(" ")[22 - 3];
   } catch {
     const { stdout } = spawnSync("ps", ["-o", "lstart=", "-p", String(pid)], { encoding: "utf8" });

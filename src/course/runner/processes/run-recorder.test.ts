@@ -40,7 +40,7 @@ test("what a replica prints during the probes is not in the trace", () => {
   );
 });
 
-/** The events of the trace file, which must be the ones that the diagnosis got. */
+/** Runs `play` and returns the traced events. Asserts that the trace file and the diagnosis got the same events. */
 function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
   const directory = temporaryDirectory();
   const traced: TraceEvent[] = [];

@@ -21,7 +21,7 @@ const BODY_BYTES_MAX = 2000;
 const PLAIN_CHARACTERS_MAX = 200;
 const PLAIN_DEPTH_MAX = 4;
 
-/** The files of one run. */
+/** Writes the log and trace files of one run. */
 export class RunRecorder {
   readonly #log: RunLogWriter;
   readonly #trace: TraceFile;
@@ -31,15 +31,18 @@ export class RunRecorder {
   readonly #lines: LineProtocol | undefined;
   readonly #errors = new Map<CourseAddress, TracedErrors>();
   readonly #roleOf: (replica: CourseAddress) => LogRole;
-  /** Replicas that print their own state. The runner's belief about their roles is left out of the trace. */
+  /** Replicas that print their own state. The trace omits the roles that the runner infers for them. */
   readonly #selfReporting = new Set<string>();
   #isProbing = false;
 
   /**
-   * `roleOf` returns a replica's current role. `notify` receives every event, the replicas' lines included; `traced`
-   * receives the events as the trace file has them. With `lines`, only the files are in that protocol's
-   * words. Without `traceFile`, the trace is written to the directory. Throws
-   * the file system's error if a file can't be created.
+   * Opens the log and trace files. Throws a file system error if a file cannot be created.
+   *
+   * - `roleOf` returns a replica's current role.
+   * - `notify` receives every event, including replica output.
+   * - `traced` receives the events that are written to the trace.
+   * - `lines` translates events to another protocol's terminology, in the files only.
+   * - `traceFile` defaults to a file in `directory`.
    */
   constructor({
     directory,
@@ -71,12 +74,12 @@ export class RunRecorder {
       symlinkSync(path.resolve(traceFile), traceInDirectory);
   }
 
-  /** Why something could not be written; undefined while all is well. */
+  /** The error that stopped writing, if any. */
   get failure(): string | undefined {
     return this.#trace.failure ?? this.#log.failure;
   }
 
-  /** Takes an event of the world that is no message. */
+  /** Records a non-message event, such as a crash or a partition, in the log and the trace. */
   event(event: TraceEvent): void {
     if (event.type === "crash") {
       this.#log.endOutput(event.replica, event.at);
@@ -88,13 +91,13 @@ export class RunRecorder {
     if (told !== undefined) this.#log.event(told);
   }
 
-  /** Takes a message or an operation. */
+  /** Records a message or a client operation in the trace. */
   message(event: TraceEvent): void {
     this.#notify(event);
     this.#write(event);
   }
 
-  /** Takes a replica's output. State lines go to the trace instead of the logs. */
+  /** Records a replica's output. State lines go to the trace instead of the logs. */
   output({
     replica,
     stream,
@@ -109,12 +112,14 @@ export class RunRecorder {
     this.#log.output({ replica, role: this.#roleOf(replica), stream, text, at });
   }
 
-  /** From now on what replicas print goes to the logs only: it is no evidence about the run. */
+  /**
+   * Stops tracing replica output, because output during the probes must not affect the diagnosis. Logging continues.
+   */
   beginProbes(): void {
     this.#isProbing = true;
   }
 
-  /** Writes what is left, ends the trace with the verdict if there is one, and closes the files. */
+  /** Flushes the output, ends the trace with the verdict if there is one, and closes the files. */
   close(verdict: VerdictEvent | undefined): void {
     if (verdict !== undefined) this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
     // Closing the log can still put a replica's unfinished line into the trace.
@@ -172,7 +177,8 @@ export class RunRecorder {
 }
 
 /**
- * An object without its lists and long texts, and without objects that are large all the same, such as a whole store.
+ * Returns a copy of an object without arrays, long strings, and nested objects that remain large, such as a whole
+ * store.
  */
 function plainFieldsOf(object: JsonValue, depth = 1): JsonValue {
   const fields = Object.entries(object ?? {}).flatMap(([name, value]) => {

@@ -1,4 +1,4 @@
-// Checks of a replica's script: its interpreter, and encodings or line endings from Windows.
+// Detects a replica script's interpreter, and checks for Windows encodings and line endings.
 import { closeSync, openSync, readSync } from "node:fs";
 import path from "node:path";
 
@@ -13,7 +13,7 @@ export function isShell(program: string): boolean {
   return /^(?:ba|da|k|z)?sh$/.test(path.basename(program));
 }
 
-/** Whether a shell runs this executable: its #! line names one, or it is a text without such a line. */
+/** Whether an executable is a shell script: its #! line names a shell, or it is a text file without a #! line. */
 export function isShellScript(file: string): boolean {
   const head = headOf(file).replace(UTF8_BOM, "");
   if (!head.startsWith("#!")) return head !== "" && !head.includes("\0");
@@ -21,18 +21,18 @@ export function isShellScript(file: string): boolean {
 }
 
 /**
- * The reason why the file can't run as it was saved; undefined if it can. `shell` means that a shell reads it, whatever
- * its first line is.
+ * Returns an error message if the file's encoding or line endings prevent it from running. `shell` means that a shell
+ * interprets the file regardless of its first line.
  */
 export function scriptProblem(file: string, { shell = isShellScript(file) } = {}): string | undefined {
   const head = headOf(file);
   if (/^(?:\xff\xfe|\xfe\xff)/.test(head)) return `"${file}" is saved as UTF-16; save it as UTF-8`;
   const line = firstLine(head);
-  // A shell reports the first line and carries on.
+  // A BOM is harmless in a shell script: the shell prints an error for the first line and continues.
   if (line.startsWith(`${UTF8_BOM}#!`) && !shell) {
     return `"${file}" begins with a byte order mark, which hides its #! line; save it as UTF-8 without BOM`;
   }
-  // Perl, Ruby and `env -S` take a CR after their options for a space.
+  // Perl, Ruby and `env -S` treat a CR after their options as whitespace.
   const isBroken = line.endsWith("\r") && (shell || (line.startsWith("#!") && !/(?:perl|ruby) +-|env +-S/.test(line)));
   return isBroken ? `"${file}" has Windows line endings (CRLF); ${CRLF_REMEDY}` : undefined;
 }

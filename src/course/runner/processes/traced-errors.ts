@@ -1,9 +1,9 @@
-// The share of a replica's stderr that goes into the trace, where the diagnosis and the viewer look for exceptions.
+// Selects the lines of a replica's stderr to include in the trace, where the diagnosis and viewer look for exceptions.
 import type { ReplicaOutputEvent, TraceEvent } from "../../../lab/trace/index.ts";
 
-/** A replica's first lines are traced as they come. */
+/** The number of initial lines that are always traced. */
 const FIRST_LINES = 500;
-/** If it crashes, this many of its last lines are traced, too. */
+/** The number of final lines that are also traced if the replica crashes. */
 const LAST_LINES = 100;
 
 /** The stderr of one replica. */
@@ -11,7 +11,7 @@ export class TracedErrors {
   #lines = 0;
   readonly #last: ReplicaOutputEvent[] = [];
 
-  /** Takes a line; gives the events to trace now. */
+  /** Adds a line, and returns the events to write to the trace now. */
   take(line: ReplicaOutputEvent): readonly TraceEvent[] {
     if (++this.#lines <= FIRST_LINES) return [line];
     if (this.#last.push(line) > LAST_LINES) this.#last.shift();

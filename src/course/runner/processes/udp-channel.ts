@@ -6,7 +6,7 @@ import type { Channel, ChannelListener } from "./channel.ts";
 
 /** The kernel caps this at its own limit (net.core.rmem_max). */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
-/** macOS refuses a datagram that exceeds the send buffer, which by default has 9,216 bytes. */
+/** macOS rejects a datagram that exceeds the send buffer, which by default has 9,216 bytes. */
 const SEND_BUFFER_BYTES = 256 * 1024;
 
 /** One datagram per message. */
@@ -23,7 +23,7 @@ export class UdpChannel implements Channel {
     this.#listener = listener;
     this.args = [String(this.localPort), ...ids];
     socket.on("message", (bytes, { port }) => listener.datagram(bytes, port));
-    // A receive can fail when the replica is just going away; the world learns that from the process itself.
+    // A receive can fail while the replica is exiting. The runner detects the exit from the process instead.
     socket.on("error", () => {});
   }
 
@@ -33,7 +33,7 @@ export class UdpChannel implements Channel {
       type: "udp4",
       recvBufferSize: RECEIVE_BUFFER_BYTES,
       sendBufferSize: SEND_BUFFER_BYTES,
-      // The default looks every address up asynchronously; ours are literal.
+      // Skip the default asynchronous DNS lookup, because all addresses are IP literals.
       lookup: (host, _options, callback) => callback(null, host, 4),
     });
     const listening = once(socket, "listening");

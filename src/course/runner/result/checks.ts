@@ -4,7 +4,7 @@ import type { WorldOutcome } from "../world/world.ts";
 import { checkOperations } from "./history.ts";
 import type { Check, RunVerdict } from "./result.ts";
 
-/** Judges a finished run by every rule, in the order in which a report shows them. */
+/** Runs all checks on a finished run, and returns the results in report order. */
 export function checkRun(config: CourseConfig, outcome: WorldOutcome): Check[] {
   return [
     incorrectCheck(outcome),
@@ -19,13 +19,13 @@ export function checkRun(config: CourseConfig, outcome: WorldOutcome): Check[] {
   ];
 }
 
-/** Fewer messages than this cannot replicate the puts: by default half a message for each put and replica. */
+/** Returns the minimum number of messages needed to replicate the puts. The default is puts x replicas / 2. */
 export function messageFloor({ requests, replicas, mix, tests }: CourseConfig): number {
-  // Fractions like 0.2 have no exact double: 500 x 5 x (1 - 0.2) / 2 is to be 1000, not 1000.0000000000001.
+  // Round away floating-point error: 500 x 5 x (1 - 0.2) / 2 must be 1000, not 1000.0000000000001.
   return Number((requests * replicas * (1 - mix) * (1 - tests.maximumAppendsBatchedFraction)).toFixed(6));
 }
 
-/** Verdicts that have a check of their own; every other failing one fails "conduct". */
+/** Verdict codes that have a dedicated check. All other failures are reported by the "conduct" check. */
 const OWN_CHECK: ReadonlySet<RunVerdict["code"]> = new Set([
   "incorrect-message",
   "incorrect-answer",

@@ -1,4 +1,4 @@
-// The clients' operations as a history for the linearizability checker.
+// Converts the clients' operations to a history and checks it for linearizability.
 import { checkHistory, type KeyValueInput, type KeyValueOutput, keyValueModel } from "../../../lab/checker/index.ts";
 import type { CourseOperation } from "./result.ts";
 
@@ -10,7 +10,7 @@ export function checkOperations(operations: readonly CourseOperation[]) {
   });
 }
 
-/** For each key without a linear order, the first get that fits into none. */
+/** For each non-linearizable key, returns the first get that cannot be linearized. */
 export function nonLinearizableGets(operations: readonly CourseOperation[]): Pick<CourseOperation, "key" | "client">[] {
   const result = checkOperations(operations);
   if (result.verdict !== "not-linearizable") return [];

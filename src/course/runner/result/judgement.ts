@@ -1,4 +1,4 @@
-// The judgement of a finished run: checks, scores and verdicts.
+// Grades a finished run, producing its checks, scores and verdicts.
 import type { VerdictEvent } from "../../../lab/trace/index.ts";
 import type { CourseConfig } from "../config/config.ts";
 import type { WorldOutcome } from "../world/world.ts";
@@ -6,10 +6,10 @@ import { checkRun } from "./checks.ts";
 import type { RunResult } from "./result.ts";
 import { scoreRun } from "./scoring.ts";
 
-/** The part of a result that follows from the world alone. */
+/** The result fields that depend only on the simulation, and not on how the replicas were hosted. */
 export type RunJudgement = Pick<RunResult, "passed" | "checks" | "scores" | "verdicts" | "statistics" | "operations">;
 
-/** Judges a run: it has passed when all checks have. */
+/** Grades a run. The run passes if all checks pass. */
 export function judgeRun(config: CourseConfig, outcome: WorldOutcome): RunJudgement {
   const { verdicts, statistics, operations } = outcome;
   const checks = checkRun(config, outcome);
@@ -17,7 +17,7 @@ export function judgeRun(config: CourseConfig, outcome: WorldOutcome): RunJudgem
   return { passed, checks, scores: scoreRun(config, statistics), verdicts, statistics, operations };
 }
 
-/** A judgement as the last event of the run's trace. */
+/** Converts the grading result to the final event of the run's trace. */
 export function verdictEventOf(
   { passed, checks, scores }: RunJudgement,
   { at, endedAt }: { readonly at: number; readonly endedAt: number },

@@ -11,7 +11,7 @@ export interface RunResult {
   readonly seed: string;
   /** The replica's command as the user gave it. */
   readonly replica: string;
-  /** Whether the run counts: every check passed. Tiers do not matter here. */
+  /** Whether every check passed, regardless of the performance tiers. */
   readonly passed: boolean;
   readonly checks: readonly Check[];
   readonly scores: readonly Score[];
@@ -24,39 +24,39 @@ export interface RunResult {
   readonly durationMs: number;
   /** Where log, trace and results were written, if anywhere. */
   readonly directory?: string;
-  /** Present if the runner could not keep time. Reports show it first. */
+  /** Present if machine load delayed the runner's timers. Reports show this first. */
   readonly busyMachine?: BusyMachine;
-  /** The facts that failed the run, one sentence each, from the diagnosis. Reports show them before any cause. */
+  /** The diagnosed failures, one sentence each. Reports show them before the causes. */
   readonly failures?: readonly string[];
-  /** The known causes of its failure or of a lost tier, the most important first. */
+  /** The known causes of a failure or a reduced score, most important first. */
   readonly causes?: readonly ReportedCause[];
   /** The command that repeats the run with the same schedule and link faults. */
   readonly replay?: string;
 }
 
-/** A result as reports hold it. Its operations are in the trace. */
+/** A result without its client operations, which are stored in the trace instead of the reports. */
 export type ReportedRun = Omit<RunResult, "operations">;
 
-/** Something that went wrong and what it led to, in words for people. */
+/** A human-readable description of a problem and its consequences. */
 export interface ReportedCause {
-  /** Stable names for programs; absent in results of release 0.1. */
+  /** A stable, machine-readable identifier. Absent in results from release 0.1. */
   readonly kind?: CauseKind;
   readonly certainty?: "proven" | "guess" | "unknown";
   readonly text: string;
-  /** The command that shows it in the run's log. */
+  /** The command that shows the relevant part of the run's log. */
   readonly command?: string;
 }
 
-/** One rule of correctness, and whether the run kept it. */
+/** The result of one correctness check. */
 export interface Check {
   /** Short and fixed: "incorrect answers", "replicas died", "linearizable", … */
   readonly name: string;
   readonly passed: boolean;
-  /** What was counted, against which limit; the first offenders when it failed. */
+  /** The measured value and its limit, followed by the first violations if the check failed. */
   readonly detail: string;
 }
 
-/** How well a metric did, by the thresholds of the config: the first one that the value is below. */
+/** A metric's grade: the first tier whose configured threshold is greater than the value. */
 export type Tier = "bonus" | "full" | "partial" | "none";
 
 /** The four graded metrics, by the names that configs use, in the order of reports. */
@@ -74,7 +74,7 @@ export interface Score {
   readonly tier: Tier;
 }
 
-/** What a verdict is about, for machines. */
+/** The machine-readable type of a failure or warning. */
 export type VerdictCode =
   | "died"
   | "never-said-hello"
@@ -98,10 +98,10 @@ export type VerdictCode =
 
 /** A failure or a warning. */
 export interface RunVerdict {
-  /** A failure fails the run; a warning says what may go wrong elsewhere. */
+  /** A failure fails the run. A warning reports something that could cause problems in other runs. */
   readonly severity: "failure" | "warning";
   readonly code: VerdictCode;
-  /** Which replica, where it is about one. */
+  /** The affected replica, if any. */
   readonly replica?: CourseAddress;
   /** When it happened first, in ms since the run began. */
   readonly at: number;
@@ -110,7 +110,7 @@ export interface RunVerdict {
   readonly times: number;
 }
 
-/** A client's logical request: from its first sending to its final answer, over all redirects and retries. */
+/** A client operation, from its first attempt to its final response, including all redirects and retries. */
 export interface CourseOperation {
   readonly client: CourseAddress;
   readonly type: "get" | "put";
@@ -121,11 +121,11 @@ export interface CourseOperation {
   readonly invokedAt: number;
   /** `undefined` when it was never answered: a put may then have taken effect, or may do so later. */
   readonly completedAt?: number;
-  /** "unanswered": the run ended first. A request that was failed is retried, so no operation ends as failed. */
+  /** "unanswered" means that the run ended first. Clients retry after `fail`, so there is no failed outcome. */
   readonly outcome: "ok" | "unanswered";
   /** How many times it was sent: 1 + redirects + fails. */
   readonly attempts: number;
-  /** The replica that gave the final answer. */
+  /** The replica that sent the final response. */
   readonly replica?: CourseAddress;
 }
 
@@ -138,7 +138,7 @@ export interface Latency {
   readonly max: number | undefined;
 }
 
-/** The run's counts. The first group has the original simulator's meanings; the second is ours. */
+/** The run's statistics. Fields up to `hopLatency` follow the original simulator; the rest are Keelson's additions. */
 export interface Statistics {
   /** Leaders in the order in which messages named them. */
   readonly leaders: readonly CourseAddress[];
@@ -147,7 +147,7 @@ export interface Statistics {
   readonly killed: number;
   /** Replica-to-replica messages routed, including the lost ones; a broadcast counts once for each receiver. */
   readonly totalMessages: number;
-  /** Lost by chance or in a partition. */
+  /** Messages dropped at random or by a partition. */
   readonly droppedMessages: number;
   /** Not delivered because a socket was full. */
   readonly blockedMessages: number;
@@ -157,7 +157,7 @@ export interface Statistics {
   /** Gets that could not be made, because no put of that client had been acknowledged yet. */
   readonly getsNotGenerated: number;
   readonly incorrect: number;
-  /** Of these, gets that returned something else than the last acknowledged put. */
+  /** The subset of `incorrect` that are gets whose value differs from the last acknowledged put. */
   readonly incorrectGets: number;
   readonly duplicates: number;
   readonly redirects: number;
@@ -165,7 +165,7 @@ export interface Statistics {
   readonly putFailures: number;
   readonly unansweredGets: number;
   readonly unansweredPuts: number;
-  /** Over every answered attempt, redirects and fails included: what the original measures and grades. */
+  /** The latency of individual attempts, including redirects and fails. The original simulator grades this value. */
   readonly hopLatency: Latency;
 
   /** From an operation's first attempt to its final `ok`. */

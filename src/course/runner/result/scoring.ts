@@ -3,8 +3,8 @@ import type { CourseConfig } from "../config/config.ts";
 import { METRICS, type Metric, type Score, type Statistics, type Tier } from "./result.ts";
 
 /**
- * The scores of all metrics that the config has thresholds for. Where replicas sent each other nothing, few messages
- * are no merit.
+ * Scores each metric for which the config has thresholds. If the replicas exchanged no messages, every tier is "none",
+ * so that doing nothing earns no credit.
  */
 export function scoreRun(config: CourseConfig, statistics: Statistics): Score[] {
   return METRICS.flatMap((metric) => {
@@ -17,7 +17,7 @@ export function scoreRun(config: CourseConfig, statistics: Statistics): Score[] 
   });
 }
 
-/** Fail answers and unanswered requests; a redirect is no failure. */
+/** Counts `fail` responses and unanswered requests. Redirects are not failures. */
 export function failuresOf(statistics: Statistics): number {
   const { getFailures, putFailures, unansweredGets, unansweredPuts } = statistics;
   return getFailures + putFailures + unansweredGets + unansweredPuts;

@@ -17,13 +17,13 @@ export class Acknowledged {
     this.#values.set(owner, values.set(key, value));
   }
 
-  /** One of the keys that `client` may ask for; `choice` is in [0, 1). Undefined while there is none. */
+  /** Selects an acknowledged key for `client` to read, using `choice` in [0, 1). Returns undefined if there is none. */
   chooseKey(client: CourseAddress, choice: number): string | undefined {
     const keys = [...(this.#values.get(this.#owner(client))?.keys() ?? [])];
     return keys[Math.floor(choice * keys.length)];
   }
 
-  /** The value that a get must return now. Undefined with shared keys, where only the whole history decides. */
+  /** Returns the value that a get must return now, or undefined for shared keys, which need a linearizability check. */
   expected(client: CourseAddress, key: string): string | undefined {
     return this.#shared ? undefined : this.last(client, key);
   }

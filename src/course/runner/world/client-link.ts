@@ -1,11 +1,11 @@
-// The link between clients and replicas: it delivers requests, traces both directions, and knows the rules for answers.
+// Connects clients to replicas: delivers requests, traces both directions, and validates responses.
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../../protocol.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MessageNumbers } from "./network.ts";
 import type { Counts } from "./statistics.ts";
 
-/** The parts of a world that carry requests and answers. */
+/** The simulation components needed to carry requests and responses. */
 export interface ClientLink<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly counts: Counts;
@@ -14,10 +14,10 @@ export interface ClientLink<Packet> {
   readonly observeMessage: ((event: TraceEvent) => void) | undefined;
 }
 
-/** The state of one MID. */
+/** The state of one request attempt, which is identified by its MID (message ID). */
 export type AttemptState = "waiting" | "done" | "redirected" | "failed";
 
-/** The state of a MID after its first answer. */
+/** The state of an attempt after its first response. */
 export const STATE_AFTER = { ok: "done", redirect: "redirected", fail: "failed" } as const;
 
 interface KnownAttempt {
@@ -36,7 +36,7 @@ export function sendRequest<Packet>(link: ClientLink<Packet>, message: RequestDa
   observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });
 }
 
-/** Traces an answer of the replica `from`. `bytes` is the datagram's size. */
+/** Traces a response from the replica `from`. `bytes` is the datagram's size. */
 export function traceAnswer<Packet>(
   { numbers, observeMessage }: ClientLink<Packet>,
   { from, message, bytes, now }: { from: CourseAddress; message: AnswerDatagram; bytes: number; now: number },
@@ -47,7 +47,7 @@ export function traceAnswer<Packet>(
   observeMessage?.({ type: "deliver", at: now, id, from, to, message: type });
 }
 
-/** What is wrong with an answer by itself, whatever value it carries; undefined: nothing. */
+/** Returns a description of a response's protocol violation, if any. Does not check that the value is correct. */
 export function answerFault(message: AnswerDatagram, attempt: KnownAttempt | undefined): string | undefined {
   const { MID, type, dst } = message;
   if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;

@@ -1,4 +1,4 @@
-// The eight simulated clients: their choice of replica, their retries, and their checks of the answers.
+// The eight simulated clients, which choose replicas, retry requests and check the responses.
 import { Prng } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type AnswerDatagram, type CourseAddress, NO_LEADER, type RequestDatagram } from "../../protocol.ts";
@@ -16,7 +16,7 @@ import {
 } from "./client-link.ts";
 import type { Verdicts } from "./verdicts.ts";
 
-/** What the clients need of the world around them. */
+/** The clients' dependencies. */
 export interface ClientParts<Packet> extends ClientLink<Packet> {
   readonly config: CourseConfig;
   readonly seed: string;
@@ -25,23 +25,23 @@ export interface ClientParts<Packet> extends ClientLink<Packet> {
   readonly observe: ((event: TraceEvent) => void) | undefined;
 }
 
-/** A logical request, from its first sending to its final answer. */
+/** A client operation, from its first attempt to its final response. */
 interface Request {
   readonly index: number;
   readonly client: CourseAddress;
   readonly type: "get" | "put";
   readonly key: string;
-  /** The value to put, later the value that a get returned. */
+  /** The value of a put, or the value that a completed get returned. */
   value: string | undefined;
   readonly invokedAt: number;
-  /** Its own random stream, so that its choices don't depend on other requests. */
+  /** A separate random generator, so that this request's choices do not depend on other requests. */
   readonly random: Prng;
   attempts: number;
   completedAt: number | undefined;
   answeredBy: CourseAddress | undefined;
 }
 
-/** One attempt at a request. Its MID is kept until the run ends, to judge late and duplicate answers. */
+/** One attempt at a request. Its MID is kept until the run ends, to detect late and duplicate responses. */
 interface Attempt {
   readonly request: Request;
   readonly sentAt: number;
@@ -103,7 +103,7 @@ export class Clients<Packet> {
     this.#send(request, now);
   }
 
-  /** Takes an answer of the replica `from`. `bytes` is the datagram's size, for the trace. */
+  /** Handles a response from the replica `from`. `bytes` is the datagram's size, for the trace. */
   answer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const attempt = this.#attempts.get(message.MID);
     traceAnswer(this.#parts, { from, message, bytes, now });
@@ -170,7 +170,7 @@ export class Clients<Packet> {
     sendRequest(this.#parts, message, now);
   }
 
-  /** A client's leader. It forgets a dead one when it next needs it. */
+  /** Returns the client's cached leader, or NO_LEADER. Clears the cache if that leader is down. */
   #livingLeader(client: CourseAddress): CourseAddress {
     const believed = this.#beliefs.get(client);
     if (believed !== undefined && this.#parts.fleet.isLiving(believed)) return believed;
@@ -204,7 +204,10 @@ export class Clients<Packet> {
     this.#incorrect(from, fault + this.#overlapNote(request), now);
   }
 
-  /** The rule of the last acknowledged put is stricter than linearizability when a put of the key overlaps the get. */
+  /**
+   * Returns a note if a put of the key overlaps the get. In that case, requiring the last acknowledged value is
+   * stricter than linearizability.
+   */
   #overlapNote(get: Request): string {
     const overlapping = this.#requests.some(
       ({ type, key, completedAt }) =>

@@ -1,39 +1,42 @@
-// The interface between the world and its host. The host runs the effects in order, on real processes or on replicas in
-// memory.
+// The interface between the world (the simulated clients and network) and its host. The world performs no I/O. It emits
+// effects, which the host executes in order on real processes or in-memory replicas.
 import type { CourseAddress, ParsedDatagram, RequestDatagram } from "../../protocol.ts";
 
 /** A datagram as the host received it. */
 export interface ReceivedDatagram<Packet> {
   readonly parsed: ParsedDatagram;
-  /** What the host wants back in the effect that delivers the message. */
+  /** The host's opaque representation of the message, which is passed back in the `deliver` effect. */
   readonly packet: Packet;
   readonly bytes: number;
   readonly now: number;
 }
 
-/** What a host drives: the world, and after it the probes. Times are in ms since the run began, and never go back. */
+/**
+ * A state machine that a host drives: first the world, and then the probes. Times are monotonic, in ms since the start
+ * of the run.
+ */
 export interface HostedMachine<Packet> {
-  /** Takes a datagram of a replica. */
+  /** Handles a datagram from a replica. */
   receive(from: CourseAddress, received: ReceivedDatagram<Packet>): void;
   receiveNotUtf8(from: CourseAddress, now: number): void;
   /**
-   * A replica's process ended. `how` says so in words: "exit status 1", "SIGSEGV", with its last words if there are
-   * any.
+   * Handles the exit of a replica's process. `how` is a description such as "exit status 1" or "SIGSEGV", followed by
+   * the last line of stderr, if any.
    */
   exited(replica: CourseAddress, how: string, now: number): void;
-  /** When `advance` is to be called next, at the latest. */
+  /** Returns the time by which `advance` must next be called. */
   nextDeadline(): number;
   /** Does everything that is due by `now`. */
   advance(now: number): void;
 }
 
-/** `Packet` is whatever the host handed in with a replica's message; it goes out unchanged. */
+/** An action for the host to execute. `Packet` is the host's representation of a message, forwarded unchanged. */
 export type Effect<Packet> =
   | { readonly type: "deliver"; readonly to: CourseAddress; readonly packet: Packet }
   | { readonly type: "request"; readonly to: CourseAddress; readonly message: RequestDatagram }
   | { readonly type: "kill" | "pause" | "resume" | "restart"; readonly replica: CourseAddress }
   /**
-   * The machine has stopped. After the world the host runs the probes, if any; then it ends all replicas and asks for
-   * the result.
+   * The state machine has finished. After the world finishes, the host runs any probes, terminates all replicas and
+   * collects the result.
    */
   | { readonly type: "finish" };

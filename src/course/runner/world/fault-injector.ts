@@ -13,7 +13,7 @@ export interface InjectedFaults {
   readonly mayBeOvertaken: boolean;
 }
 
-/** Draws the faults for all links of a run. */
+/** Generates random faults for all links of a run. */
 export class FaultInjector {
   readonly #seed: string;
   readonly #drops: number;
@@ -38,7 +38,7 @@ export class FaultInjector {
     return this.#draw(random);
   }
 
-  /** Always draws the same number of values, so that the n-th message's faults don't depend on earlier outcomes. */
+  /** Consumes a fixed number of random values, so that a message's faults don't depend on earlier outcomes. */
   #draw(random: Prng): InjectedFaults {
     const { delayMs, jitterMs, reorder, reorderMs, duplicate } = this.#faults;
     const lost = random.chance(this.#drops);

@@ -1,38 +1,38 @@
-// The world's view of the replicas: running, ready or paused, and the messages held until a late hello.
+// Tracks each replica's lifecycle state, and queues messages for replicas that have not sent hello yet.
 import type { DropReason } from "../../../lab/trace/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { Effect } from "./effects.ts";
 
-/** A replica's life: "starting" until its hello; "killed" by an event, "died" by itself. */
+/** A replica is "starting" until it sends hello, "killed" if the runner stopped it, and "died" if it failed. */
 export type Life = "starting" | "running" | "killed" | "died";
 
 interface Replica<Packet> {
   life: Life;
   paused: boolean;
-  /** Whether any incarnation of it ever said hello. */
+  /** Whether the replica has ever sent hello, including before a restart. */
   everReady: boolean;
-  /** Whether an event started it again: its first hello is no longer what counts. */
+  /** Whether the replica has been restarted, which exempts it from the rule for messages before hello. */
   restarted: boolean;
-  /** It still runs and exchanges messages, but clients and events skip it for the rest of the run. */
+  /** Whether the replica is treated as dead. It still exchanges messages, but clients and events skip it. */
   givenUp: boolean;
-  /** Deliveries that wait for its hello. */
+  /** Deliveries that are queued until the replica sends hello. */
   held: Effect<Packet>[];
 }
 
-/** More deliveries than this are not held for a replica that is slow to say hello. */
+/** The maximum number of deliveries to queue for a replica that has not sent hello. */
 const HELD_MAX = 1000;
 
-/** Something on its way from a replica or client to the replica `to`. */
+/** The sender, receiver and time of a message to a replica. */
 export interface Sending {
   readonly from: CourseAddress;
   readonly to: CourseAddress;
   readonly now: number;
 }
 
-/** Decides about what is sent to a replica before its first hello: whether it is held until then, or lost. */
+/** Decides whether a message sent before the receiver's first hello is queued or dropped. */
 export type EarlySendingRule = (sending: Sending) => "held" | "lost";
 
-/** All replicas of a run, and the effects of the world in order. */
+/** Holds the state of all replicas in a run, and the queue of effects for the host. */
 export class Fleet<Packet> {
   readonly ids: readonly CourseAddress[];
   readonly #replicas: ReadonlyMap<CourseAddress, Replica<Packet>>;
@@ -45,13 +45,13 @@ export class Fleet<Packet> {
     this.#replicas = new Map(this.ids.map((id) => [id, newReplica()] as const));
   }
 
-  /** Whether its process runs, as far as the world knows. False for ids that are no replica's. */
+  /** Whether the replica's process is believed to be running. Returns false for an unknown ID. */
   isRunning(id: CourseAddress): boolean {
     const life = this.#replicas.get(id)?.life;
     return life === "starting" || life === "running";
   }
 
-  /** Whether it runs and was not given up: clients ask only these, and events kill only these. */
+  /** Whether the replica is running and is not treated as dead. Clients and kill events target only such replicas. */
   isLiving(id: CourseAddress): boolean {
     return this.isRunning(id) && this.#replicas.get(id)?.givenUp === false;
   }
@@ -72,12 +72,12 @@ export class Fleet<Packet> {
     return this.ids.filter((id) => this.isRunning(id));
   }
 
-  /** Those that run and have said hello. */
+  /** Returns the running replicas that have sent hello. */
   listening(): CourseAddress[] {
     return this.ids.filter((id) => this.#replicas.get(id)?.life === "running");
   }
 
-  /** Those that an event killed and that no event restarted. */
+  /** Returns the replicas that were killed and have not been restarted. */
   killed(): CourseAddress[] {
     return this.ids.filter((id) => this.#replicas.get(id)?.life === "killed");
   }
@@ -86,7 +86,7 @@ export class Fleet<Packet> {
     return this.ids.filter((id) => this.isPaused(id));
   }
 
-  /** It said hello: what waited for it goes out now. */
+  /** Handles a replica's hello, and delivers its queued messages. */
   ready(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica?.life !== "starting") return;
@@ -96,7 +96,7 @@ export class Fleet<Packet> {
     replica.held = [];
   }
 
-  /** Ends a life; `life` says how. */
+  /** Marks a replica as stopped, and discards its queued messages. */
   end(id: CourseAddress, life: "killed" | "died"): void {
     const replica = this.#replicas.get(id);
     if (replica === undefined) return;
@@ -105,13 +105,13 @@ export class Fleet<Packet> {
     replica.held = [];
   }
 
-  /** Has the host end its process. */
+  /** Asks the host to terminate the replica's process. */
   kill(id: CourseAddress): void {
     this.end(id, "killed");
     this.emit({ type: "kill", replica: id });
   }
 
-  /** Counts it as dead, although it keeps running. */
+  /** Treats a replica as dead for the rest of the run, although its process keeps running. */
   giveUp(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica !== undefined) replica.givenUp = true;
@@ -126,7 +126,7 @@ export class Fleet<Packet> {
     this.emit({ type: "restart", replica: id });
   }
 
-  /** Stops or continues a living replica without its noticing. */
+  /** Pauses or resumes a live replica without notifying it. */
   setPaused(id: CourseAddress, paused: boolean): void {
     const replica = this.#replicas.get(id);
     if (replica === undefined || !this.isLiving(id) || replica.paused === paused) return;

@@ -1,4 +1,4 @@
-// A world as its host sees it: that of a config, or of a step.
+// The host's interface to a world: the simulated clients and network of a config run or a step.
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { HostedMachine } from "./effects.ts";
@@ -14,7 +14,7 @@ export interface WorldObservers {
   readonly observeMessage?: ((event: TraceEvent) => void) | undefined;
 }
 
-/** The first machine of a run. Its fleet collects the effects of all machines. */
+/** The main state machine of a run. Its fleet also collects the effects of the probes that follow it. */
 export interface HostedWorld<Packet> extends HostedMachine<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly counts: Counts;

@@ -1,4 +1,5 @@
-// The network between replicas: partitions, one-way cuts, loss, delay, reordering, duplication. Clients are not on it.
+// Simulates the network between replicas, with partitions, one-way link failures, loss, delay, reordering and
+// duplication. Client traffic bypasses this network.
 import { countWhile } from "../../../base/index.ts";
 import type { CutLink, DropReason, TraceEvent } from "../../../lab/trace/index.ts";
 import { BROADCAST, type CourseAddress, type PeerDatagram } from "../../protocol.ts";
@@ -8,7 +9,7 @@ import type { Fleet } from "./fleet.ts";
 import type { Counts } from "./statistics.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
-/** A message of a replica with the host's own form of it. */
+/** A parsed replica message, together with the host's raw representation. */
 export interface PeerPacket<Packet> {
   readonly message: PeerDatagram;
   readonly packet: Packet;
@@ -24,7 +25,7 @@ interface Transmission<Packet> {
   readonly packet: Packet;
 }
 
-/** Decides the fate of a message between two connected replicas. */
+/** Decides whether a message between two connected replicas is delivered, held or dropped. */
 export type Interceptor = (sent: {
   readonly from: CourseAddress;
   readonly to: CourseAddress;
@@ -36,14 +37,14 @@ export interface MessageNumbers {
   next(): number;
 }
 
-/** What the network needs of the world around it. */
+/** The network's dependencies. */
 export interface NetworkParts<Packet> {
   readonly config: Pick<CourseConfig, "drops" | "faults">;
   readonly seed: string;
   readonly fleet: Fleet<Packet>;
   readonly counts: Counts;
   readonly numbers: MessageNumbers;
-  /** Receives partitions and their ends. */
+  /** Receives partition and heal events. */
   readonly observe: ((event: TraceEvent) => void) | undefined;
   /** Receives each message. */
   readonly observeMessage: ((event: TraceEvent) => void) | undefined;
@@ -55,18 +56,18 @@ export const RELIABLE_NETWORK = {
   faults: { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 },
 };
 
-/** Carries messages between replicas, or loses them. */
+/** Routes messages between replicas and injects faults. */
 export class CourseNetwork<Packet> {
-  /** A step sets this to aim at single messages. */
+  /** Set by a test step to hold or drop specific messages. */
   interceptor: Interceptor | undefined;
   readonly #parts: NetworkParts<Packet>;
   readonly #injector: FaultInjector;
   readonly #inFlight = new TimedQueue<Transmission<Packet>>();
   /** The messages that the interceptor has held, in order. */
   readonly #held: (Transmission<Packet> & { readonly sentAt: number })[] = [];
-  /** When the last message that may not be overtaken is due, by link. */
+  /** The delivery time of the latest in-order message on each link. */
   readonly #lastDue = new Map<string, number>();
-  /** The sides of the partition, with every replica on one. The simulator listens to the first. */
+  /** The partition's groups, which cover all replicas. Only the first group is used to identify the leader. */
   #sides: readonly (readonly CourseAddress[])[];
   /** Links cut in one direction, as "from/to". */
   readonly #cuts = new Set<string>();
@@ -100,8 +101,8 @@ export class CourseNetwork<Packet> {
   }
 
   /**
-   * Delivers the held messages that were sent by that time, unless their link has been cut since. Returns a function
-   * that delivers duplicates of one sender's.
+   * Delivers the held messages that were sent at or before `sentBy`, unless their link has since been cut. Returns a
+   * function that delivers one sender's released messages again, as duplicates.
    */
   release({ sentBy }: { readonly sentBy: number }, now: number): (sender: CourseAddress, later: number) => void {
     const released = this.#held.splice(
@@ -118,7 +119,7 @@ export class CourseNetwork<Packet> {
     };
   }
 
-  /** Cuts links in one direction, beside those that are cut already. */
+  /** Cuts the given links in one direction, in addition to any existing cuts. */
   cut(links: readonly { readonly from: CourseAddress; readonly to: CourseAddress }[], now: number): void {
     for (const { from, to } of links) this.#cuts.add(`${from}/${to}`);
     this.#observePartition(now);
@@ -131,12 +132,14 @@ export class CourseNetwork<Packet> {
     this.#parts.observe?.({ type: "heal", at: now });
   }
 
-  /** Whether the simulator learns about leaders from this replica: always, but for the minority of a partition. */
+  /**
+   * Whether this replica's `leader` field is used to identify the leader. False on the minority side of a partition.
+   */
   isHeard(id: CourseAddress): boolean {
     return this.#sides[0]?.includes(id) ?? false;
   }
 
-  /** Carries a message of the replica `from` to its receiver, or to all others. */
+  /** Routes a message from the replica `from` to its receiver, or to all others. */
   route(from: CourseAddress, packet: PeerPacket<Packet>, now: number): void {
     const { dst } = packet.message;
     if (dst !== BROADCAST) return this.#send({ from, to: dst }, packet, now);
@@ -150,7 +153,7 @@ export class CourseNetwork<Packet> {
     return this.#inFlight.nextDue();
   }
 
-  /** Delivers what is due. */
+  /** Delivers the delayed messages that are due by `now`. */
   advance(now: number): void {
     for (let due = this.#inFlight.takeDue(now); due !== undefined; due = this.#inFlight.takeDue(now)) {
       this.#arrive(due.item, now);
@@ -172,7 +175,7 @@ export class CourseNetwork<Packet> {
       bytes: sent.bytes,
       body: sent.message,
     });
-    // Every message consumes a draw, even across a partition, so that the n-th draw belongs to the n-th message.
+    // Generate faults even if a partition drops the message, so that the n-th message always gets the same faults.
     const injected = this.#injector.next({ from, to });
     if (!fleet.isRunning(to)) return this.#drop(transmission, "dead", now);
     if (this.#isSeparated(from, to)) return this.#drop(transmission, "partition", now);

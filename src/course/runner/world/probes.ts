@@ -1,9 +1,9 @@
-// Probes: after a run with wrong gets, a second read of their keys on a healed network.
+// After a run in which gets returned wrong values, probes read those keys again on a healed network.
 //
-// A get that misses an acknowledged put looks the same whether the put was lost or the replica answered too early. The
-// replicas still run, so the runner asks them: a value that comes back was not lost. Probes use only the clients'
-// protocol, which every replica speaks. They have no access to the run's counts, verdicts or history, so they cannot
-// change its judgement.
+// A get that misses an acknowledged put could indicate either a lost write or a stale read. The replicas are still
+// running, so the runner can tell the two apart: if a second read returns the value, the write was not lost. Probes use
+// only the client protocol, which every replica implements. They have no access to the run's statistics, verdicts or
+// history, so they cannot affect its grade.
 import { Prng } from "../../../base/index.ts";
 import type { ProbeEvent, TraceEvent } from "../../../lab/trace/index.ts";
 import { type AnswerDatagram, BROADCAST, type CourseAddress, NO_LEADER } from "../../protocol.ts";
@@ -11,7 +11,7 @@ import { randomMid } from "../config/schedule.ts";
 import type { HostedMachine, ReceivedDatagram } from "./effects.ts";
 import type { Fleet } from "./fleet.ts";
 
-/** A key that a get returned wrongly. */
+/** A key for which a get returned a wrong value. */
 export interface WrongKey {
   readonly key: string;
   /** The client that got the wrong value. */
@@ -38,12 +38,12 @@ const KEYS_MAX = 32;
 const SETTLE_MS = 1000;
 /** Probing ends this long after it began. */
 const PROBING_MS = 5000;
-/** A get without an answer is sent again after this long. */
+/** The timeout after which a get is resent. */
 const TIMEOUT_MS = 1000;
 /** The pause before a get that was redirected or failed is retried, so that it does not bounce at loopback speed. */
 const RETRY_MS = 50;
 
-/** A key whose answer is pending. */
+/** A key that is waiting for a response. */
 interface Probe extends WrongKey {
   /** When its next get is sent. */
   due: number;
@@ -51,7 +51,7 @@ interface Probe extends WrongKey {
   redirectedTo: CourseAddress | undefined;
 }
 
-/** The probes of one run. They take the world's place at the host, and end with a `finish` effect of their own. */
+/** The probes of one run. The host drives them after the main simulation, until they emit a `finish` effect. */
 export class Probes<Packet> implements HostedMachine<Packet> {
   readonly #parts: ProbeParts<Packet>;
   readonly #random: Prng;
@@ -125,7 +125,7 @@ export class Probes<Packet> implements HostedMachine<Packet> {
     fleet.emit({ type: "request", to, message });
   }
 
-  /** The replica that most replicas name as their leader; chance breaks a tie. */
+  /** The replica that most replicas name as their leader; ties are broken at random. */
   #likeliestLeader(listening: readonly CourseAddress[]): CourseAddress | undefined {
     const followers = (leader: CourseAddress): number =>
       listening.filter((id) => this.#named.get(id) === leader).length;

@@ -3,7 +3,7 @@ import { median, quantile } from "../../../base/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { Latency, Statistics } from "../result/result.ts";
 
-/** Counters that the parts of the world raise; each has the meaning of its namesake in Statistics. */
+/** The counters that are updated during a run. See Statistics for the meaning of each field. */
 export class Counts {
   readonly leaders: CourseAddress[] = [];
   readonly messagesByType = new Map<string, number>();
@@ -30,7 +30,7 @@ export class Counts {
   redirects = 0;
   getFailures = 0;
   putFailures = 0;
-  /** Puts that were acknowledged: the stored state that a run must show. */
+  /** The number of acknowledged puts, for the "state stored" check. */
   acknowledgedPuts = 0;
 
   /** Counts one message on its way to one receiver. */

@@ -1,8 +1,8 @@
-// The verdicts on a run's replicas: one per kind and replica, with a count.
+// Collects a run's failures and warnings ("verdicts"), deduplicated by code and replica.
 import type { CourseAddress } from "../../protocol.ts";
 import type { RunVerdict, VerdictCode } from "../result/result.ts";
 
-/** A verdict that is about to be recorded. */
+/** A single occurrence of a failure or warning. */
 export interface Remark {
   readonly severity: "failure" | "warning";
   readonly code: VerdictCode;
@@ -11,11 +11,14 @@ export interface Remark {
   readonly text: string;
 }
 
-/** The verdicts of one run, in the order of their first times. */
+/** The verdicts of one run, in order of first occurrence. */
 export class Verdicts {
   readonly #byKind = new Map<string, RunVerdict>();
 
-  /** Records a remark; a further one of the same kind about the same replica only counts. Returns whether it is new. */
+  /**
+   * Records an occurrence, and returns whether it is the first for its code and replica. Repeats only increment a
+   * count.
+   */
   add(remark: Remark): boolean {
     const kind = `${remark.code}/${remark.replica ?? ""}`;
     const earlier = this.#byKind.get(kind);

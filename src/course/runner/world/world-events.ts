@@ -1,4 +1,4 @@
-// The effects of a config's events on the world: kills, restarts, pauses and partitions.
+// Applies a config's events to the simulation: kills, restarts, pauses and partitions.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
@@ -10,7 +10,7 @@ import type { CourseNetwork } from "./network.ts";
 import type { Counts } from "./statistics.ts";
 import type { Remark } from "./verdicts.ts";
 
-/** The part of the world that events act on. */
+/** The simulation state that events modify. */
 export interface Stage<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly network: CourseNetwork<Packet>;
@@ -23,7 +23,7 @@ export interface Stage<Packet> {
   remark(remark: Remark): void;
 }
 
-/** Applies one event; `order` is its seeded order of preference among the replicas. */
+/** Applies one event. `order` is a seeded shuffle of the replicas, used to choose the event's targets. */
 export function applyEvent<Packet>(world: Stage<Packet>, { event, order }: ScheduledEvent, now: number): void {
   switch (event.type) {
     case "kill_leader":
@@ -88,13 +88,13 @@ function setPaused<Packet>(
   }
 }
 
-/** Neither the simulator nor its clients know a leader until a replica names one. */
+/** Resets the leader known to the simulator and its clients, until a replica's message names a leader again. */
 function forgetLeader<Packet>(world: Stage<Packet>): void {
   world.leader = NO_LEADER;
   world.clients.forgetLeader();
 }
 
-/** A bare majority, chosen by the seeded order; `keepLeader` puts the known leader into it. */
+/** Splits off a minimal majority, chosen by the seeded order. With `keepLeader`, it includes the known leader. */
 function partition<Packet>(
   world: Stage<Packet>,
   { order, keepLeader }: { order: readonly CourseAddress[]; keepLeader: boolean },
@@ -122,7 +122,7 @@ function cut<Packet>(
   world.network.cut(links, now);
 }
 
-/** The replicas of one side; undefined stands for "others". */
+/** Returns the replicas on one side of a one-way partition, or undefined for "others". */
 function members<Packet>(
   world: Stage<Packet>,
   side: Side,
@@ -142,7 +142,7 @@ function chosen<Packet>(
   return replica === undefined ? [] : [replica];
 }
 
-/** The replica that a target means now; undefined if there is none. */
+/** Resolves a target such as "leader" to a replica ID. Returns undefined if no replica matches. */
 function resolve<Packet>(
   world: Stage<Packet>,
   target: Target,

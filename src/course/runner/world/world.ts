@@ -1,5 +1,6 @@
-// The course's simulated world as a pure state machine: datagrams, exits and time in; deliveries, kills and verdicts
-// out. The host reads the clock and moves the bytes. All decisions about a run are made in this folder.
+// The "world" of a course run: its simulated clients, network and faults, as a state machine without I/O. The inputs
+// are datagrams, process exits and time; the outputs are deliveries, kills and verdicts. A separate host reads the
+// clock and performs the I/O. All decisions about a run are made in this folder.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type CourseAddress, NO_LEADER, replicaIds } from "../../protocol.ts";
@@ -18,13 +19,13 @@ import { Counts } from "./statistics.ts";
 import { type Remark, Verdicts } from "./verdicts.ts";
 import { applyEvent, type Stage } from "./world-events.ts";
 
-/** What makes a world. */
+/** The options of CourseWorld. */
 export interface CourseWorldOptions extends WorldObservers {
   readonly config: CourseConfig;
   readonly seed: string;
   /**
-   * The original's rule, and the default: a replica that is sent something before its hello counts as died. Otherwise
-   * it gets it then.
+   * If true (the default), a replica that is sent a message before its hello is treated as crashed, as in the original
+   * simulator. If false, the message is queued until the hello.
    */
   readonly strict?: boolean | undefined;
 }
@@ -37,12 +38,12 @@ export interface RunProgress {
   readonly living: number;
 }
 
-/** What a finished world knows. */
+/** The data that a finished run is graded on. */
 export interface WorldOutcome {
   readonly statistics: Statistics;
-  /** Requests in the schedule, whatever became of them: a get without a key to ask for counts as a get. */
+  /** The numbers of scheduled requests. A get that was replaced by a put still counts as a get. */
   readonly scheduled: { readonly gets: number; readonly puts: number };
-  /** Gets of the schedule that find no key with any replica. */
+  /** The number of scheduled gets that have no key to read, regardless of the replica's behaviour. */
   readonly keylessGets: number;
   /** Puts that were acknowledged. */
   readonly stored: number;
@@ -50,16 +51,17 @@ export interface WorldOutcome {
   readonly verdicts: readonly RunVerdict[];
 }
 
-/** The run stops after this many times max_packets answers to clients, which indicates a redirect loop. */
+/** The run stops after max_packets times this many client responses, which indicates a redirect loop. */
 const ANSWERS_PER_PACKET_MAX = 50;
 
 /**
- * The original checks its schedule after each datagram, and after this long without one. So requests and events that
- * fall due in a quiet period happen together: a request just before a leader's kill is lost with that leader.
+ * The original simulator checks its schedule after each datagram, or after this long without one. Requests and events
+ * that become due during an idle period therefore execute together, and a request sent just before a leader is killed
+ * is lost.
  */
 const QUIET_TURN_MS = 100;
 
-/** One run's world. All times are in ms since the run began; calls must not go back in time. */
+/** Simulates one run. Times are in ms since the start of the run, and must never decrease between calls. */
 export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   readonly config: CourseConfig;
   readonly fleet: Fleet<Packet>;
@@ -76,7 +78,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   #nextRequest = 0;
   #nextEvent = 0;
   #answers = 0;
-  /** When the world last looked at its schedule. */
+  /** The time of the last schedule check. */
   #lastTurn = 0;
   #finished = false;
 
@@ -95,7 +97,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.clients = new Clients(parts);
   }
 
-  /** The end of the run, if nothing ends it earlier. */
+  /** The scheduled end time of the run. */
   get endsAt(): number {
     const { startWaitMs, lifetimeMs, endWaitMs } = this.config;
     return startWaitMs + lifetimeMs + endWaitMs;
@@ -107,7 +109,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#takeTurn(received.now);
   }
 
-  /** Takes a datagram that is not UTF-8: its replica is closed, as in the original. */
+  /** Handles a datagram that is not valid UTF-8 by disconnecting its sender, as the original simulator does. */
   receiveNotUtf8(from: CourseAddress, now: number): void {
     if (this.#finished || !this.fleet.isRunning(from)) return;
     this.counts.incorrect++;
@@ -144,7 +146,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     while (!this.#finished && this.nextDeadline() <= now) this.#step(now);
   }
 
-  /** The effects since the last call, in order; those of its probes too. */
+  /** Returns the effects since the last call in order, including those of the probes. */
   takeEffects(): readonly Effect<Packet>[] {
     return this.fleet.takeEffects();
   }
@@ -159,7 +161,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     else this.observe({ type: "annotation", at, text, topic: code, ...about });
   }
 
-  /** Kills a replica, as an event or for what it did. */
+  /** Kills a replica and records the kill in the trace. */
   kill(replica: CourseAddress, now: number): void {
     this.fleet.kill(replica);
     this.observe?.({ type: "kill", at: now, replica });
@@ -171,7 +173,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     return { answered, messages: this.counts.totalMessages, leader: this.leader, living };
   }
 
-  /** What the run gave; meaningful once it has finished. */
+  /** Returns the run's outcome. Call this only after the run has finished. */
   outcome(): WorldOutcome {
     return {
       statistics: this.counts.summarize({
@@ -186,7 +188,10 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     };
   }
 
-  /** Begins the probes of a finished run. Undefined when no get was wrong, or no replica is left to ask. */
+  /**
+   * Starts re-reading the keys of wrong gets after the run. Returns undefined if there were none, or no replica is
+   * running.
+   */
   probe(now: number): Probes<Packet> | undefined {
     const { config, clients, fleet, leader, observe } = this;
     // With shared keys only the whole history shows which gets were wrong.
@@ -223,7 +228,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     }
   }
 
-  /** Does the one thing that is due first. */
+  /** Processes the earliest deadline. */
   #step(now: number): void {
     const deadline = this.nextDeadline();
     if (this.network.nextDeadline() <= deadline) return this.network.advance(deadline);
@@ -231,7 +236,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#finish(now);
   }
 
-  /** The next check of the schedule at which something is due, unless a datagram arrives first. */
+  /** Returns the time of the next schedule check that has work to do, assuming that no datagram arrives first. */
   #nextTurn(): number {
     const wait = this.#nextScheduled() - this.#lastTurn;
     return this.#lastTurn + Math.max(0, Math.ceil(wait / QUIET_TURN_MS)) * QUIET_TURN_MS;
@@ -243,7 +248,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     return Math.min(request, event);
   }
 
-  /** Makes all requests and events that are due. */
+  /** Executes all requests and events that are due. */
   #takeTurn(now: number): void {
     this.#lastTurn = now;
     while (!this.#finished && this.#nextScheduled() <= now) this.#runScheduled(now);
@@ -271,7 +276,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.remark({ severity: "warning", code: "late-hello", replica: from, at: now, text });
   }
 
-  /** Only replicas on the majority's side are heard, and hello says nothing about leaders. */
+  /** Updates the observed leader from a message other than hello. Ignores the minority side of a partition. */
   #learnLeader(from: CourseAddress, leader: CourseAddress, now: number): void {
     if (leader === this.leader || !this.network.isHeard(from)) return;
     if (this.fleet.isLiving(this.leader)) {
@@ -283,8 +288,8 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   }
 
   /**
-   * The original counts a replica as dead if its port is still unknown. In lenient mode the message is held, with a
-   * warning.
+   * Handles a message to a replica that has not sent hello. The original simulator treats that replica as dead, because
+   * its port is unknown. In lenient mode, the message is queued with a warning.
    */
   #judgeEarly({ from, to, now }: Sending): "held" | "lost" {
     const event = `was sent a message by ${from} before it had said hello`;
@@ -304,7 +309,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     return "lost";
   }
 
-  /** Each replica dies once, whatever else happens to one that was given up. */
+  /** Counts a replica's death, unless the replica is already treated as dead. */
   #countDeath(id: CourseAddress): void {
     if (this.fleet.isLiving(id)) this.counts.died++;
   }
