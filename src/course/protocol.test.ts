@@ -4,7 +4,7 @@ import { clientIds, isClientId, isReplicaId, parseDatagram, replicaIds } from ".
 
 const MID = "0123456789ABCDEF";
 
-test("ids are four hex digits: replicas from 0000, clients from replicas + 16", () => {
+test("course IDs are four hex digits: replicas start at 0000, and clients at the replica count + 16", () => {
   assert.deepEqual(replicaIds(5), ["0000", "0001", "0002", "0003", "0004"]);
   assert.deepEqual(clientIds(5), ["0015", "0016", "0017", "0018", "0019", "001A", "001B", "001C"]);
   assert.deepEqual(replicaIds(21).at(-1), "0014");
@@ -12,7 +12,7 @@ test("ids are four hex digits: replicas from 0000, clients from replicas + 16", 
   assert.ok(isClientId("0015", 5) && isClientId("001C", 5) && !isClientId("001D", 5) && !isClientId("0014", 5));
 });
 
-test("well-formed messages are told apart by destination and type", () => {
+test("parseDatagram classifies valid messages by destination and type", () => {
   assert.equal(kindOf({ dst: "FFFF", type: "hello" }), "hello");
   assert.equal(kindOf({ dst: "0001", type: "append", anything: [1, { deep: true }] }), "peer");
   assert.equal(kindOf({ dst: "FFFF", type: "append" }), "peer");
@@ -21,7 +21,7 @@ test("well-formed messages are told apart by destination and type", () => {
   assert.equal(kindOf({ dst: "0015", type: "redirect", MID }), "answer");
 });
 
-test("what the original lets pass is no mistake: numbered types, any value with a put's ok, lower-case leaders", () => {
+test("parseDatagram accepts numeric types, non-string values and lower-case leaders, like the original", () => {
   assert.equal(kindOf({ type: 7 }), "peer");
   assert.equal(kindOf({ dst: "0015", type: "ok", MID, value: null }), "answer");
   const parsed = parseDatagram(message({ dst: "0015", type: "fail", leader: "ffff", MID }), WORLD);
@@ -29,7 +29,7 @@ test("what the original lets pass is no mistake: numbered types, any value with 
   assert.equal(parsed.message.leader, "FFFF");
 });
 
-test("a src that is not the sender's own passes with a warning", () => {
+test("parseDatagram accepts a wrong src with a warning", () => {
   for (const fields of [{}, { dst: "0015", type: "ok", MID }]) {
     const parsed = parseDatagram(message({ src: "0001", ...fields }), WORLD);
     assert.ok(parsed.kind === "peer" || parsed.kind === "answer");
@@ -37,7 +37,7 @@ test("a src that is not the sender's own passes with a warning", () => {
   }
 });
 
-test("the numbers of Python's json module are accepted, and strings that look like them stay", () => {
+test("parseDatagram accepts Python's NaN and Infinity, and leaves them unchanged inside strings", () => {
   const text = message({ key: '"NaN" \\', value: "Infinity" }).replace("{", '{"a": [NaN, -Infinity], "b": Infinity, ');
   const parsed = parseDatagram(text, WORLD);
   assert.ok(parsed.kind === "peer", JSON.stringify(parsed));
@@ -50,21 +50,21 @@ test("the numbers of Python's json module are accepted, and strings that look li
 });
 
 for (const [name, text, reason] of [
-  ["no JSON", "hello", /not JSON: hello/],
-  ["a list", "[]", /not a JSON object/],
+  ["invalid JSON", "hello", /not JSON: hello/],
+  ["a JSON array", "[]", /not a JSON object/],
   ["null", "null", /not a JSON object/],
-  ["no src", JSON.stringify({ dst: "FFFF", leader: "FFFF", type: "hello" }), /"src" is missing/],
+  ["a missing src", JSON.stringify({ dst: "FFFF", leader: "FFFF", type: "hello" }), /"src" is missing/],
   ["a short dst", message({ dst: "1" }), /"dst" is "1"; it must be a string of 4 hex digits/],
   ["a numeric leader", message({ leader: 0 }), /"leader" is 0/],
-  ["no type", message({ type: undefined }), /"type" is missing/],
+  ["a missing type", message({ type: undefined }), /"type" is missing/],
   ["two objects in one datagram", message({ key: "}" }) + message({}), /^two JSON objects in one datagram/],
   ["text after the object", `${message({})} \0`, /^text after the JSON object/],
   ["a lower-case dst", message({ dst: "001a" }), /"dst" is "001a"; ids are written in upper case/],
   ["an unknown dst", message({ dst: "0009" }), /"dst" is "0009", which is neither a replica nor a client/],
-  ["a client's answer of no known type", message({ dst: "0015", type: "done", MID }), /only ok, fail and redirect/],
-  ["an answer without MID", message({ dst: "0015", type: "ok" }), /"MID" is missing/],
+  ["a client response of unknown type", message({ dst: "0015", type: "done", MID }), /only ok, fail and redirect/],
+  ["a response without MID", message({ dst: "0015", type: "ok" }), /"MID" is missing/],
 ] as const) {
-  test(`incorrect: ${name}`, () => {
+  test(`parseDatagram rejects ${name}`, () => {
     const parsed = parseDatagram(text, WORLD);
     assert.ok(parsed.kind === "incorrect", JSON.stringify(parsed));
     assert.match(parsed.reason, reason);

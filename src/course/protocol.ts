@@ -117,7 +117,7 @@ export function parseDatagram(
   }
   const rest = text.slice(first.length).trimStart();
   if (rest.startsWith("{"))
-    return incorrect(`two JSON objects in one datagram; send each in its own: ${excerpt(text)}`);
+    return incorrect(`two JSON objects in one datagram; send them separately: ${excerpt(text)}`);
   return incorrect(`text after the JSON object: ${excerpt(rest)}`);
 }
 

@@ -20,16 +20,16 @@ writeFileSync(config, configText());
 
 for (const [name, args, message] of [
   ["an unknown flag", [config, "--sed", "3"], /unknown option '--sed'/],
-  ["a seed that is no number", [config, "--seed", "abc"], /--seed.*abc.*Allowed: an integer from 0/],
-  ["opposite flags", [config, "--strict", "--lenient"], /option '--strict' cannot be used with option '--lenient'/],
-  ["no jobs", [config, "--jobs", "0"], /--jobs.*Allowed: an integer from 1 to 64/],
+  ["a non-numeric seed", [config, "--seed", "abc"], /--seed.*abc.*Allowed: an integer from 0/],
+  ["conflicting flags", [config, "--strict", "--lenient"], /option '--strict' cannot be used with option '--lenient'/],
+  ["--jobs 0", [config, "--jobs", "0"], /--jobs.*Allowed: an integer from 1 to 64/],
   [
     "an unknown report format",
     [config, "--report", "xml=a"],
     /--report.*Allowed: json=FILE, junit=FILE, gradescope=FILE/,
   ],
   [
-    "a report nowhere",
+    "an unwritable report path",
     [config, "--report", "json=/dev/null/a.json"],
     /--report \/dev\/null\/a\.json: directory \/dev\/null/,
   ],
@@ -39,12 +39,12 @@ for (const [name, args, message] of [
     [config, "--replica", TEXT_FILE],
     /command\.e2e\.test\.ts" is not executable; run chmod \+x/,
   ],
-  ["a replica that is a directory", [config, "--replica", `${directory} x`], /" is a directory; give the replica's/],
-  ["a replica without a name", [config, "--replica", '""'], /--replica: the replica's command is empty/],
-  ["a trace without a name", [config, "--trace", ""], /--trace: the file has no name/],
-  ["a config that does not exist", ["crash-9"], /there is no config "crash-9"; give a file, all, or one of simple-1/],
+  ["a replica that is a directory", [config, "--replica", `${directory} x`], /" is a directory; specify the replica's/],
+  ["an empty --replica", [config, "--replica", '""'], /--replica: the replica's command is empty/],
+  ["an empty --trace", [config, "--trace", ""], /--trace: the file name is empty/],
+  ["a config that does not exist", ["crash-9"], /there is no config "crash-9"; specify a file, all, or one of simple-1/],
 ] as const) {
-  test(`one clear line and exit status 2: ${name}`, () => {
+  test(`keelson course rejects ${name} with a one-line error and exit status 2`, () => {
     const { status, stdout, stderr } = keelson(args);
     assert.match(stderr, message);
     assert.equal(stderr.trimEnd().split("\n").length, 1, stderr);
@@ -53,12 +53,12 @@ for (const [name, args, message] of [
   });
 }
 
-test("one clear line and exit status 2: a directory that another run is writing to, or that cannot be made", () => {
+test("keelson course exits with status 2 if the run directory is in use or cannot be created", () => {
   const out = path.join(directory, "unused");
   claimRunDirectory(path.join(out, "short-1"));
   writeFileSync(path.join(out, "short-2"), "");
   for (const [seed, message] of [
-    ["1", new RegExp(`keelson: .*short-1 is in use by a run of process ${process.pid}; name another with --out\n$`)],
+    ["1", new RegExp(`keelson: .*short-1 is in use by another run \\(PID ${process.pid}\\); use a different --out\n$`)],
     ["2", /keelson: .*short-2/],
   ] as const) {
     const { status, stderr } = keelson([config, "--seed", seed]);
@@ -68,7 +68,7 @@ test("one clear line and exit status 2: a directory that another run is writing 
   }
 });
 
-test("every problem of a config is a line of its own, exit status 2", () => {
+test("keelson course prints each config error on its own line and exits with status 2", () => {
   const bad = path.join(directory, "bad.json");
   writeFileSync(bad, configText({ drop: 0.1, mix: 2 }));
   const { status, stderr } = keelson([bad]);
@@ -77,7 +77,7 @@ test("every problem of a config is a line of its own, exit status 2", () => {
   assert.equal(status, 2);
 });
 
-test("runs, reports, traces: all is written, and a failing run gives exit status 1", async () => {
+test("keelson course writes logs, reports and traces, and exits with status 1 if a run fails", async () => {
   const out = path.join(directory, "runs");
   // A killed runner's stale PID file must not block the run, even if the PID has been reused.
   for (const [run, claim] of [
@@ -152,7 +152,7 @@ test("runs, reports, traces: all is written, and a failing run gives exit status
   }
 });
 
-test("course run prints what replicas print while it runs, then the summary of the course's simulator", async () => {
+test("course run streams replica output, and then prints the summary in the original format", async () => {
   const replica = faulty("noisy").replaceAll('"', "");
   const { status, stdout, stderr } = await run(["run", config, "-r", replica], directory);
   assert.deepEqual({ status, stderr }, { status: 0, stderr: "" });
@@ -160,7 +160,7 @@ test("course run prints what replicas print while it runs, then the summary of t
   assert.match(stdout, /\n## Correctness Checks\nAll correctness tests passed\n\n## Performance Tests\n/);
 });
 
-test("Ctrl-C ends the replicas, even those that ignore SIGTERM", async () => {
+test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
   const out = path.join(directory, "interrupted");
   const replica = `--replica=${faulty("ignores-sigterm")}`;
   const child = start([config, replica, "--seed=1", `--out=${out}`]);
@@ -171,7 +171,7 @@ test("Ctrl-C ends the replicas, even those that ignore SIGTERM", async () => {
   for (const pid of pids) await untilGone(pid);
 });
 
-test("a runner that is killed without a chance to act leaves no replica behind", async () => {
+test("killing the runner with SIGKILL leaves no orphaned replicas", async () => {
   const out = path.join(directory, "killed");
   const child = start([config, `--replica=${faulty("ignores-sigterm")}`, "--seed=1", `--out=${out}`]);
   const pids = await untilReplicasTell(path.join(out, "short-1", "run.log"));

@@ -66,18 +66,18 @@ for (const protocol of ["course", "maelstrom"] as const) {
   });
 }
 
-test("a crash in a config shows ten lines of stderr", async () => {
+test("a replica crash during a config run shows ten lines of stderr", async () => {
   const { stdout, report } = await course([path.join(ROOT, "configs/simple-1.json")], CRASH);
   assertShowsTenLines(stdout);
   assert.ok(report.runs[0].causes[0].text.includes(REASON));
 });
 
-test("a crash by an oversized datagram keeps its hint in long-catch-up", async () => {
+test("the long-catch-up step gives a hint if an oversized datagram crashes the replica", async () => {
   const { text } = await course(["steps", "long-catch-up"], 'sys.exit("Message too long")');
   assert.match(text, /note: The error suggests .* Limit the entries per append/);
 });
 
-test("an oversized line names the limit, even if it is cut inside a character", async () => {
+test("an oversized stdout line reports the size limit, even if it is truncated mid-character", async () => {
   const code =
     'if json.loads(input())["dest"] == "n0": sys.stdout.buffer.write(b"{" + b"\\xc3\\xa9" * 2**25 * 2)\ninput()';
   const { text } = await course(["steps", "init", "--protocol=maelstrom"], code);

@@ -7,14 +7,14 @@ import { parseConfig } from "../../src/course/runner/index.ts";
 
 const readPage = (name: string) => readFileSync(new URL(`../../docs/course/${name}`, import.meta.url), "utf8");
 
-test("every option is documented", () => {
+test("the manual documents every option of keelson course", () => {
   const page = readPage("course-runner.md");
   const { options } = courseCommand();
   assert.ok(options.length > 5);
   for (const { long } of options) assert.ok(page.includes(`| \`${long}`), long ?? "an option without a long name");
 });
 
-test("every verdict is documented, and none that does not exist", () => {
+test("the manual lists exactly the course runner's verdict codes", () => {
   const page = readPage("protocol.md");
   const source = readFileSync(new URL("../../src/course/runner/result/result.ts", import.meta.url), "utf8");
   const union = /export type VerdictCode =([^;]*);/.exec(source)?.[1] ?? "";
@@ -23,7 +23,7 @@ test("every verdict is documented, and none that does not exist", () => {
   assert.deepEqual(documented.toSorted(), codes.toSorted());
 });
 
-test("the example config is valid", () => {
+test("the manual's example course config is valid", () => {
   const page = readPage("configs.md");
   const [example] = [...page.matchAll(/```json\n(.*?)```/gs)].map((match) => match[1] ?? "");
   const result = parseConfig(example ?? "", { file: "example.json" });

@@ -24,7 +24,7 @@ async function course(words: readonly string[], cwd: string): Promise<string> {
 }
 
 describe("the example replica", { concurrency: 2, timeout: TIMEOUT_MS }, () => {
-  test("fails no step, and sends no datagram that macOS would refuse", async () => {
+  test("the example replica fails no step, and stays within the macOS datagram size limit", async () => {
     const cwd = temporaryDirectory();
     const stdout = await course(["steps", "--report=json=report.json"], cwd);
     const steps: JudgedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
@@ -37,7 +37,7 @@ describe("the example replica", { concurrency: 2, timeout: TIMEOUT_MS }, () => {
     assert.ok(largest > 0 && largest <= MACOS_DATAGRAM_BYTES_MAX, `the largest datagram has ${largest} bytes`);
   });
 
-  test("passes advanced-4, and its merged log shows the elections", async () => {
+  test("the example replica passes advanced-4, and its merged log shows the elections", async () => {
     const cwd = temporaryDirectory();
     // On a busy machine a replica may start late.
     await course(["advanced-4", "--lenient"], cwd);
@@ -45,7 +45,7 @@ describe("the example replica", { concurrency: 2, timeout: TIMEOUT_MS }, () => {
     assert.match(log, / (000\d) \w+ +out candidate in term (\d+),.* \1 \w+ +out leader in term \2,/s);
   });
 
-  test("stays linearizable while messages arrive late or twice, and leaders change", async () => {
+  test("the example replica stays linearizable under reordering, duplication and leader changes", async () => {
     const cwd = temporaryDirectory();
     const config = configText({
       lifetime: 12,

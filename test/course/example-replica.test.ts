@@ -16,14 +16,14 @@ function citedSteps(text: string): string[] {
   return citations.flatMap((citation) => citation.split("`").filter((_, at) => at % 2 === 1));
 }
 
-test("every step that the example cites exists", () => {
+test("every step that the example replica cites exists", () => {
   const cited = new Set([...sources, "README.md"].map(read).flatMap(citedSteps));
   assert.ok(cited.size > 20, `only ${cited.size} citations were found`);
   const unknown = [...cited].filter((name) => !STEPS.some((step) => step.name === name));
   assert.deepEqual(unknown, []);
 });
 
-test("the example imports only Node's modules and its own files", () => {
+test("the example replica imports only Node's modules and its own files", () => {
   const imported = sources.flatMap(
     (file) => read(file).match(/(?<=\b(from |import |import\(|require\()")[^"]+/g) ?? [],
   );
@@ -32,7 +32,7 @@ test("the example imports only Node's modules and its own files", () => {
   assert.deepEqual(foreign, []);
 });
 
-test("the example's README links every file, and only files that exist", () => {
+test("the example replica's README links every file, and only files that exist", () => {
   const linked: readonly string[] = read("README.md").match(/(?<=\]\()(?!https:)[^)#]+/g) ?? [];
   for (const file of sources) assert.ok(linked.includes(file), `the README doesn't link ${file}`);
   for (const file of linked) assert.ok(existsSync(path.join(folder, file)), `the README links ${file}`);

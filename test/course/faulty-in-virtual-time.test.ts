@@ -5,13 +5,13 @@ import { parseConfig, type RunResult, runVirtually } from "../../src/course/runn
 import { MemoryPrimary, type Received } from "./replicas/memory-primary.ts";
 import { configText } from "./runs.ts";
 
-test("without a fault it passes", () => {
+test("a correct in-memory primary passes all course checks", () => {
   const result = run(MemoryPrimary);
   assert.deepEqual(failedChecks(result), []);
   assert.equal(result.statistics.totalMessages, 2 * result.statistics.puts);
 });
 
-test("a second answer to a MID is a duplicate, which costs the tier and not the run", () => {
+test("duplicate responses lower the score but do not fail the run", () => {
   class AnswersTwice extends MemoryPrimary {
     override put(request: Received): void {
       super.put(request);
@@ -25,7 +25,7 @@ test("a second answer to a MID is a duplicate, which costs the tier and not the 
   assert.ok(codes(result).includes("duplicate-answer"));
 });
 
-test("an answer to a redirected MID is incorrect", () => {
+test("responding to an already redirected MID fails the incorrect answers check", () => {
   class AnswersAfterRedirect extends MemoryPrimary {
     override receive(message: Received, now: number): void {
       super.receive(message, now);
@@ -38,7 +38,7 @@ test("an answer to a redirected MID is incorrect", () => {
   assert.ok(codes(result).includes("incorrect-answer"));
 });
 
-test("a stale value is incorrect, and no linear order explains it", () => {
+test("a stale read fails the incorrect answers and linearizability checks", () => {
   class NeverOverwrites extends MemoryPrimary {
     override put(request: Received): void {
       const earlier = this.store.get(String(request["key"]));
@@ -51,7 +51,7 @@ test("a stale value is incorrect, and no linear order explains it", () => {
   assert.equal(result.statistics.incorrectGets, result.statistics.incorrect);
 });
 
-test("staleness between clients shows with shared keys", () => {
+test("with shared keys, the linearizability check detects stale reads across clients", () => {
   class StaleBackups extends MemoryPrimary {
     override leader = "FFFF";
     readonly #late: { readonly due: number; readonly copy: Received }[] = [];
@@ -74,7 +74,7 @@ test("staleness between clients shows with shared keys", () => {
   assert.equal(new Set(result.operations.map(({ key }) => key)).size, 2);
 });
 
-test("a flood ends the run early as a packet storm, and what is missing then fails it", () => {
+test("a packet storm stops the run early, which then fails the state stored check", () => {
   class Floods extends MemoryPrimary {
     override receive({ type }: Received): void {
       if (type !== "storm") for (let count = 0; count < 1000; count++) this.send("FFFF", "storm");
@@ -86,7 +86,7 @@ test("a flood ends the run early as a packet storm, and what is missing then fai
   assert.ok(result.durationMs < 4000, `${result.durationMs} ms`);
 });
 
-test("requests bounced around end the run early as a redirect storm", () => {
+test("a redirect loop stops the run early with a redirect-storm verdict", () => {
   class Bounces extends MemoryPrimary {
     override leader = "FFFF";
 
@@ -100,7 +100,7 @@ test("requests bounced around end the run early as a redirect storm", () => {
   assert.ok(result.durationMs < 8000, `${result.durationMs} ms`);
 });
 
-test("replicas that hang leave everything unanswered, and the run ends in time", () => {
+test("a run with unresponsive replicas finishes and reports all puts as unanswered", () => {
   class Hangs extends MemoryPrimary {
     override receive(): void {}
   }

@@ -25,7 +25,7 @@ test("a run without a wrong get has no probes, and its verdict is the last event
   assert.partialDeepStrictEqual(after, [{ type: "verdict", passed: true, endedAt: result.durationMs }]);
 });
 
-test("each wrong key is read once more, and a value that was kept comes back", () => {
+test("post-run probes re-read each key that returned a wrong value, and find the stored value", () => {
   const { result, probes, after } = run(MissesTwice);
   const wrong = result.operations.filter(({ type, value }) => type === "get" && value === "");
   assert.deepEqual(new Set(probes.map(({ key }) => key)), new Set(wrong.map(({ key }) => key)));
@@ -45,7 +45,7 @@ test("each wrong key is read once more, and a value that was kept comes back", (
   );
 });
 
-test("with shared keys, the keys without a linear order are probed", () => {
+test("with shared keys, post-run probes re-read the non-linearizable keys", () => {
   const { probes } = run(MissesTwice, { shared_keys: 1 });
   assert.deepEqual(
     probes.map(({ outcome }) => outcome),
@@ -53,7 +53,7 @@ test("with shared keys, the keys without a linear order are probed", () => {
   );
 });
 
-test("probes end partitions, loss and pauses, and follow redirects", () => {
+test("post-run probes heal the network, resume paused replicas and follow redirects", () => {
   // After the run 0000 sends clients to 0001, which serves them only once it has heard from 0002.
   class HandsOver extends MissesTwice {
     #hasHeard = false;
@@ -78,7 +78,7 @@ test("probes end partitions, loss and pauses, and follow redirects", () => {
   assert.deepEqual(new Set(probes.map(({ value }) => value)), new Set(["from 0001"]));
 });
 
-test("whatever replicas do during the probes, these end in time and change nothing in the result", () => {
+test("misbehaving replicas cannot make post-run probes hang or change the run's result", () => {
   const misdeeds: Record<string, (replica: MemoryPrimary, request: Received) => void> = {
     silence: () => {},
     bouncing: (replica, request) => replica.answer(request, "redirect", { leader: "FFFF" }),

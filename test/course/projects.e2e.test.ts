@@ -17,7 +17,7 @@ with open("data/started", "a") as file: file.write(sys.argv[2] + "\\n")
 sys.exit("started in " + os.path.basename(os.getcwd()))
 `;
 
-describe("a project with a link to run", { concurrency: true }, () => {
+describe("a student project with a symlink to ./run", { concurrency: true }, () => {
   for (const [name, command] of Object.entries({
     "python3 ./run with a wrapper script": ["python3", "./run"],
     "./run with a module": ["./run", "--replica", "python3 -m mymod"],
@@ -35,7 +35,7 @@ describe("a project with a link to run", { concurrency: true }, () => {
     });
   }
 
-  test("a script with CRLF that a wrapper starts is named as such", async () => {
+  test("./run reports CRLF line endings in a script that a wrapper starts", async () => {
     const project = makeProject();
     writeFileSync(path.join(project, "kv.py"), "#!/usr/bin/env python3\r\n", { mode: 0o755 });
     writeFileSync(path.join(project, "3700kvstore"), '#!/bin/sh\n./kv.py "$@"\n');
@@ -55,7 +55,7 @@ printf '#!/bin/sh\\necho "binary $1 $3"' > "$5" && chmod +x "$5"
   });
 });
 
-test("without a replica, run, reports and shards refuse, and write nothing", async () => {
+test("course run, --report and --shard fail without writing files if no replica is found", async () => {
   const cwd = temporaryDirectory();
   const reports = ["gradescope", "junit", "json"].map((format) => `--report=${format}=out`);
   for (const word of ["run", "--shard=1/2", ...reports]) {

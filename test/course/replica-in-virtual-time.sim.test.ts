@@ -17,10 +17,10 @@ const names = readdirSync(folder).filter((file) =>
   /^(simple|unreliable|crash|partition|advanced)-\d\.json$/.test(file),
 );
 
-test("the course's 17 configs are all here", () => assert.equal(names.length, 17));
+test("configs/ contains all 17 course configs", () => assert.equal(names.length, 17));
 
 for (const name of names.sort()) {
-  test(`${name}: every check passes, within the message bonus, without duplicates where nothing gets lost`, () => {
+  test(`the course replica passes ${name} and meets its message and duplicate targets`, () => {
     const config = configOf(readFileSync(`${folder}${name}`, "utf8"), name);
     for (const seed of chosenSeeds(5)) {
       explain({ name, seed }, () => judgeConfig(config, runOwnReplica(config, { seed })));
@@ -28,7 +28,7 @@ for (const name of names.sort()) {
   });
 }
 
-test("shared keys: no client reads what another client's put has replaced, through a partition and the loss of two leaders", () => {
+test("the course replica serves no stale reads of shared keys across a partition and two leader crashes", () => {
   const settings = JSON.parse(readFileSync(`${folder}crash-4.json`, "utf8"));
   const { events } = JSON.parse(readFileSync(`${folder}partition-4.json`, "utf8"));
   const text = JSON.stringify({ ...settings, mix: 0.5, shared_keys: 5, events: [...settings.events, ...events] });
@@ -39,7 +39,7 @@ test("shared keys: no client reads what another client's put has replaced, throu
   }
 });
 
-test("a config with too few requests for its gets is named as the reason of the failure", () => {
+test("the gets generated check explains when a config has too few requests to be passable", () => {
   const settings = { lifetime: 5, replicas: 3, requests: 20, mix: 0.95, tests: { benchmarks: {} } };
   const detailOf = (changes: object) => {
     const { checks } = runOwnReplica(configOf(JSON.stringify({ ...settings, ...changes }), "short"), { seed: "1" });
@@ -51,10 +51,10 @@ test("a config with too few requests for its gets is named as the reason of the 
 });
 
 for (const [what, kills] of [
-  ["nobody is killed: every request is answered", "nobody"],
-  ["anybody is killed and finds its state again", "anybody"],
+  ["without crashes, it answers every request", "nobody"],
+  ["with crashes, it restores its state", "anybody"],
 ] as const) {
-  test(`loss, delay, disorder, duplicates, partitions, pauses; ${what}`, () => {
+  test(`the course replica tolerates random network faults and pauses; ${what}`, () => {
     for (const seed of chosenSeeds(40)) {
       explain({ name: what, seed }, () => {
         judgeHarshWorld(runOwnReplica(harshWorld(seed, { kills }), { seed }), { kills });

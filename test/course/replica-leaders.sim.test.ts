@@ -16,7 +16,7 @@ function byWhom(cluster: Cluster, MID: string): string | undefined {
   return cluster.answers.find((answer) => answer.MID === MID)?.by;
 }
 
-test("a put that the dead leader had replicated but not answered is answered by the new leader, once", () => {
+test("a new leader responds exactly once to a put that the crashed leader replicated but did not acknowledge", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ type }) => type === "AppendEntriesResponse";
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -32,7 +32,7 @@ test("a put that the dead leader had replicated but not answered is answered by 
   assert.deepEqual([cluster.answersTo("M"), byWhom(cluster, "M")], [["ok"], next]);
 });
 
-test("a put that the dead leader answered is not answered again, also when another replica dies with the leader", () => {
+test("an acknowledged put gets no duplicate response after the leader and another replica crash", () => {
   for (const victim of [0, 1, 2, 3]) {
     const { cluster, leader, followers } = elected();
     cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -48,7 +48,7 @@ test("a put that the dead leader answered is not answered again, also when anoth
   }
 });
 
-test("an answer is reported to one follower, several at once to more, and each one to more while links lose messages", () => {
+test("the leader sends an Answered notice to one follower, or to several for batches and lossy links", () => {
   const { cluster, leader } = elected();
   const notices = () => cluster.sent.filter(({ type }) => type === "Answered").length;
   const noticesAfter = (act: () => void) => {
@@ -80,7 +80,7 @@ test("an answer is reported to one follower, several at once to more, and each o
   assert.equal(noticesAfter(put), 1);
 });
 
-test("a new leader that cannot reach who knows leaves an old put in doubt; only gets of its key wait", () => {
+test("if a new leader cannot tell whether a put was acknowledged, it delays only gets of that key", () => {
   for (const answered of [true, false]) {
     const { cluster, leader, followers } = elected();
     cluster.isLost = ({ type }) => !answered && type === "AppendEntriesResponse";
@@ -109,7 +109,7 @@ test("a new leader that cannot reach who knows leaves an old put in doubt; only 
   }
 });
 
-test("the doubt ends when the witness stays away for long, and puts of one key are answered in their order", () => {
+test("a new leader acknowledges an in-doubt put after a timeout, before later puts of the same key", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ type }) => type === "AppendEntriesResponse";
   cluster.put(leader, { key: "K", value: "1", MID: "held" });
@@ -130,7 +130,7 @@ test("the doubt ends when the witness stays away for long, and puts of one key a
   assert.ok(order.indexOf("held") < order.indexOf("newer"));
 });
 
-test("a put that a leader held in doubt until it crashed is still answered, and no other put is answered again", () => {
+test("an in-doubt put is acknowledged after a second leader crash, without duplicate responses", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ type }) => type === "AppendEntriesResponse";
   cluster.put(leader, { key: "K", value: "1", MID: "held" });
@@ -152,7 +152,7 @@ test("a put that a leader held in doubt until it crashed is still answered, and 
   assert.deepEqual([cluster.answersTo("held"), cluster.answersTo("newer")], [["ok"], ["ok"]]);
 });
 
-test("puts are answered although a round trip takes longer than a lease lasts", () => {
+test("the leader acknowledges puts even if the round-trip time exceeds its lease", () => {
   const { cluster, leader } = elected();
   cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -162,7 +162,7 @@ test("puts are answered although a round trip takes longer than a lease lasts", 
   assert.deepEqual(cluster.answersTo("M"), ["ok"]);
 });
 
-test("every running replica hears of a new leader at once, although its predecessor is dead", () => {
+test("all live replicas learn of the new leader immediately after a failover", () => {
   const { cluster, leader, followers } = elected();
   cluster.kill(leader);
   missLeader(cluster, followers[0] ?? "");
@@ -170,7 +170,7 @@ test("every running replica hears of a new leader at once, although its predeces
   for (const id of followers) assert.equal(cluster.replica(id).raft.leader, next, id);
 });
 
-test("a deposed leader says nothing about a put while it may still commit, and sends it on once it is overwritten", () => {
+test("a deposed leader redirects a pending put only after its log entry has been overwritten", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ src, dst }) => src === leader || dst === leader;
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -183,7 +183,7 @@ test("a deposed leader says nothing about a put while it may still commit, and s
   assert.deepEqual(cluster.answersTo("M"), [`redirect ${next}`]);
 });
 
-test("a deposed leader whose put survives in another log leaves the answer to the next leader", () => {
+test("the next leader acknowledges a deposed leader's put that survived in its log", () => {
   const { cluster, leader, followers } = elected();
   let heir = "";
   // Only one follower gets the put, and the leader doesn't learn of it.
@@ -201,7 +201,7 @@ test("a deposed leader whose put survives in another log leaves the answer to th
   assert.deepEqual([cluster.answersTo("M"), byWhom(cluster, "M")], [["ok"], heir]);
 });
 
-test("a minority leader keeps the puts in its log to itself, and hands over what came when it could not prove to lead", () => {
+test("a minority leader redirects requests received after its lease expired, but not puts already in its log", () => {
   const { cluster, leader, followers } = elected();
   const minority = [leader, followers[0] ?? ""];
   cluster.isLost = ({ src, dst }) => minority.includes(src) !== minority.includes(dst);
@@ -219,7 +219,7 @@ test("a minority leader keeps the puts in its log to itself, and hands over what
   assert.deepEqual(cluster.answersTo("in the log"), []);
 });
 
-test("no stale read from a deposed leader, cut off or paused", () => {
+test("a deposed leader serves no stale reads after a partition or a pause", () => {
   for (const trouble of ["cut off", "paused"]) {
     const { cluster, leader, followers } = elected();
     cluster.put(leader, { key: "K", value: "old", MID: "1" });
@@ -240,7 +240,7 @@ test("no stale read from a deposed leader, cut off or paused", () => {
   }
 });
 
-test("a leader that was paused does not answer what its successor has answered", () => {
+test("a resumed leader does not repeat a response that its successor already sent", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ type }) => type === "AppendEntriesResponse";
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -258,7 +258,7 @@ test("a leader that was paused does not answer what its successor has answered",
   assert.notEqual(byWhom(cluster, "M"), leader);
 });
 
-test("a proof that a leader asked for before a put was committed does not count for the put's answer", () => {
+test("a leadership confirmation requested before a put committed does not allow acknowledging that put", () => {
   const { cluster, leader, followers } = elected();
   const first = cluster.replica(leader).raft.lastIndex + 1;
   cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";

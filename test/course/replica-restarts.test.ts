@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { elected, minute } from "./virtual/elected.ts";
 
-test("replicas that are restarted with what they saved know everything that was answered", () => {
+test("acknowledged puts survive a restart of all course replicas", () => {
   const { cluster, leader } = elected({ size: 3 });
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
   cluster.run(1_000);
@@ -19,7 +19,7 @@ test("replicas that are restarted with what they saved know everything that was 
   assert.deepEqual(cluster.answersTo("M"), ["ok"]);
 });
 
-test("a replica that was away for long is brought up to date, and can lead", () => {
+test("a course replica catches up after a long outage and can become leader", () => {
   const { cluster, leader, followers } = elected({ size: 3 });
   const [away = "", other = ""] = followers;
   cluster.kill(away);

@@ -7,7 +7,7 @@ import { elected, minute, successor } from "./virtual/elected.ts";
 
 const { quietMs } = courseSettings;
 
-test("start: nothing between replicas at first, a leader before clients come at 5 s", () => {
+test("course replicas stay silent during the quiet period, and elect a leader before clients start", () => {
   const cluster = new Cluster();
   cluster.run(quietMs);
   assert.ok(quietMs >= 2_000);
@@ -16,7 +16,7 @@ test("start: nothing between replicas at first, a leader before clients come at 
   assert.ok(cluster.sent.length < 60, `${cluster.sent.length} messages for one election`);
 });
 
-test("a first start is a first start, however late it comes: the replica votes and acknowledges", () => {
+test("a course replica that starts late still counts towards the quorum", () => {
   const cluster = new Cluster({ late: ["0003", "0004"] });
   cluster.run(2_000);
   for (const id of ["0003", "0004"]) cluster.start(id);
@@ -30,7 +30,7 @@ test("a first start is a first start, however late it comes: the replica votes a
   assert.deepEqual(cluster.answersTo("M"), ["ok"]);
 });
 
-test("requests that come before there is a leader wait, and are answered once there is one", () => {
+test("course replicas queue requests until the first leader is elected", () => {
   const cluster = new Cluster();
   cluster.run(quietMs - 50);
   for (const id of cluster.ids) cluster.put(id, { key: id, value: "1" });
@@ -41,7 +41,7 @@ test("requests that come before there is a leader wait, and are answered once th
     assert.deepEqual(cluster.answersTo(`PUT${id}1`), [id === leader ? "ok" : `redirect ${leader}`]);
 });
 
-test("a follower redirects to the leader, and the redirected MID is never answered, whatever happens", () => {
+test("a request that a follower redirected gets no further response, even after a failover", () => {
   const { cluster, leader, followers } = elected();
   const [follower = ""] = followers;
   cluster.put(follower, { key: "K", value: "1", MID: "M" });
@@ -51,7 +51,7 @@ test("a follower redirects to the leader, and the redirected MID is never answer
   assert.deepEqual(cluster.answersTo("M"), [`redirect ${leader}`]);
 });
 
-test("no client is sent to a leader that gives no sign of life, whatever its request says about leaders", () => {
+test("a follower never redirects to an unresponsive leader, regardless of the request's leader field", () => {
   for (const believed of ["FFFF", "the dead leader", "another"]) {
     const { cluster, leader, followers } = elected();
     const [follower = "", other = ""] = followers;
@@ -64,7 +64,7 @@ test("no client is sent to a leader that gives no sign of life, whatever its req
   }
 });
 
-test("a client that waits makes an election come soon; without one, idle replicas save the messages", () => {
+test("a waiting client request triggers an early election, while idle replicas wait longer", () => {
   const { cluster, leader, followers } = elected();
   cluster.run(2_000);
   cluster.kill(leader);
@@ -76,7 +76,7 @@ test("a client that waits makes an election come soon; without one, idle replica
   assert.ok(cluster.now - before < 400, `${cluster.now - before} ms`);
 });
 
-test("a put is answered when a majority has it, and then it is read", () => {
+test("the course replica acknowledges a put only after majority replication, and then serves its value", () => {
   const { cluster, leader, followers } = elected();
   cluster.isLost = () => true;
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
@@ -90,7 +90,7 @@ test("a put is answered when a majority has it, and then it is read", () => {
   assert.deepEqual(cluster.answersTo("G"), ["ok 1"]);
 });
 
-test("a datagram that comes twice is one request: neither carried out nor answered again, here or at another replica", () => {
+test("a duplicated request is neither executed nor answered twice by any replica", () => {
   const { cluster, leader, followers } = elected();
   cluster.put(leader, { key: "X", value: "2", MID: "first" });
   cluster.put(leader, { key: "X", value: "3", MID: "second" });
@@ -106,7 +106,7 @@ test("a datagram that comes twice is one request: neither carried out nor answer
   assert.deepEqual(cluster.answersTo("later"), ["ok 3"]);
 });
 
-test("whatever a client's datagram can carry is stored, or that put fails at once; nothing else suffers", () => {
+test("large values are stored, and an oversized put fails immediately without affecting other puts", () => {
   const { cluster, leader } = elected();
   const values = {
     quotes: '"'.repeat(17_000),
@@ -131,7 +131,7 @@ test("whatever a client's datagram can carry is stored, or that put fails at onc
   assert.deepEqual(cluster.answersTo("H"), [`ok ${values.Chinese}`]);
 });
 
-test("many puts between two ticks share datagrams, and are all answered once", () => {
+test("the course replica acknowledges each put exactly once in a burst of 300", () => {
   const { cluster, leader } = elected();
   cluster.isLost = () => true;
   const values = Array.from({ length: 300 }, (_, at) => String(at));

@@ -39,7 +39,7 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     outcome = await runCases(cases, { seed, directory });
   });
 
-  test("a primary that copies its puts passes", () => {
+  test("the runner passes a primary that replicates its puts", () => {
     const { result, failed } = outcome("primary");
     assert.deepEqual(failed, []);
     assert.equal(result.statistics.totalMessages, 2 * result.statistics.puts);
@@ -47,7 +47,7 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.equal(result.statistics.endToEndLatency.count, 60);
   });
 
-  test("a bare replica answers everything rightly, and fails for want of replication", {
+  test("a replica that responds correctly but does not replicate fails the minimum message count", {
     skip: skipWithout("python3"),
   }, () => {
     const { result, failed } = outcome("bare");
@@ -56,7 +56,7 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.equal(result.statistics.totalMessages, 0);
   });
 
-  test("much output, with characters cut at the reader's borders, is kept whole", () => {
+  test("the log preserves multi-byte characters that are split across output chunks", () => {
     const { result, failed } = outcome("noisy");
     assert.deepEqual(failed, []);
     const log = readFileSync(path.join(result.directory ?? "", "run.log"), "utf8");
@@ -65,13 +65,13 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.ok(!log.includes("\ufffd"));
   });
 
-  test("endless output neither hangs the run nor fills the disk", () => {
+  test("endless replica output neither hangs the run nor fills the disk", () => {
     const { result, failed } = outcome("spews");
     assert.deepEqual(failed, []);
     assert.ok(statSync(path.join(result.directory ?? "", "run.log")).size < 50_000_000);
   });
 
-  test("a crash is noticed, with the exit status and the last words", () => {
+  test("the runner reports a replica crash with its exit status and last stderr line", () => {
     const { result, failed } = outcome("dies");
     assert.ok(failed.includes("replicas died"));
     assert.equal(result.statistics.died, 2);
@@ -79,14 +79,14 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.match(verdict?.text ?? "", /exit status 1.*out of ideas/);
   });
 
-  test("a crash during the probes is in the trace, and not in the result", () => {
+  test("a crash during the post-run probes is traced but does not affect the result", () => {
     const { result, failed } = outcome("dies when probed");
     assert.deepEqual(failed, ["incorrect answers", "linearizable"]);
     assert.equal(result.statistics.died, 0);
     const lines = readFileSync(path.join(result.directory ?? "", "trace.jsonl"), "utf8").split("\n");
     const events = lines.flatMap((line) => (line === "" ? [] : [JSON.parse(line)]));
     assert.ok(!events.some(({ type }) => type === "crash"));
-    assert.ok(events.some(({ topic, text }) => topic === "probe" && /^0000 exited during the probes/.test(text)));
+    assert.ok(events.some(({ topic, text }) => topic === "probe" && /^0000 exited after the run/.test(text)));
     assert.partialDeepStrictEqual(events, [
       { type: "probe", outcome: "unanswered" },
       { type: "verdict", passed: false },
@@ -100,14 +100,14 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.ok(result.durationMs < 8000, `${result.durationMs} ms`);
   });
 
-  test("a replica that ignores SIGTERM is ended by SIGKILL and fails the run", () => {
+  test("a replica that ignores SIGTERM is killed with SIGKILL and fails the run", () => {
     const { result, failed } = outcome("ignores SIGTERM");
     assert.deepEqual(failed, ["conduct"]);
     const accused = result.verdicts.filter(({ code }) => code === "ignored-sigterm").map(({ replica }) => replica);
     assert.deepEqual(accused.toSorted(), ["0000", "0001", "0002"]);
   });
 
-  test("what a replica started in a session of its own ends with the run", {
+  test("the runner kills a replica's detached child processes at the end of the run", {
     skip: !existsSync("/proc") && "needs Linux",
   }, async () => {
     const { result, failed } = outcome("leaves a process");
@@ -118,21 +118,21 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     for (const pid of pids) await untilGone(pid);
   });
 
-  test("bytes that are not UTF-8 close their sender", () => {
+  test("the runner disconnects a replica that sends invalid UTF-8", () => {
     const { result, failed } = outcome("not UTF-8");
     assert.deepEqual(failed, ["incorrect answers", "replicas died"]);
     assert.equal(result.statistics.died, 2);
     assert.ok(codes(result).includes("not-utf8"));
   });
 
-  test("garbage is counted as incorrect and quoted", () => {
+  test("the runner counts malformed datagrams as incorrect and quotes them", () => {
     const { result, failed } = outcome("garbage");
     assert.deepEqual(failed, ["incorrect answers"]);
     assert.equal(result.statistics.incorrect, 2 * 3 * result.statistics.puts);
     assert.match(result.verdicts.find(({ code }) => code === "incorrect-message")?.text ?? "", /not JSON: hello world/);
   });
 
-  test("a restarted replica finds what it kept in KEELSON_STATE_DIR", () => {
+  test("KEELSON_STATE_DIR is preserved across a replica restart", () => {
     const { result, failed } = outcome("restart");
     assert.equal(result.statistics.restarted, 1);
     // A get may return a put that was persisted but not acknowledged before the kill. The course counts that as
@@ -141,7 +141,7 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.ok(result.operations.some(({ invokedAt, outcome }) => invokedAt > 8000 && outcome === "ok"));
   });
 
-  test("a paused replica answers once it goes on", () => {
+  test("a paused replica process responds to queued requests after it resumes", () => {
     const { result, failed } = outcome("paused");
     assert.deepEqual(failed, []);
     assert.ok((result.statistics.endToEndLatency.max ?? 0) > 500);

@@ -16,7 +16,7 @@ const at = (file: string) => path.join(cwd, file);
 const read = (file: string) => readFileSync(at(file), "utf8");
 const keelson = (line: string) => runKeelson(line.split(" "), { cwd });
 
-test("a shard resumes after kill -9, and the merge has each run once, in every format", async () => {
+test("a course shard resumes after kill -9, and every merged report format contains each run once", async () => {
   // Only seed 2 has working replicas. The other runs fail, which takes no time.
   const script = `#!/bin/sh\ncase $KEELSON_STATE_DIR in */short-2/*) exec ${faulty("none")} "$@" ;; esac\n`;
   writeFileSync(at("kv.sh"), script, { mode: 0o755 });
@@ -55,7 +55,7 @@ test("a shard resumes after kill -9, and the merge has each run once, in every f
   assert.equal((JSON.parse(read("shards/1.json")) as JsonReport).runs.length, 2, "the report is kept");
 });
 
-test("a shard beyond the last run has a report without runs", async () => {
+test("a course shard with no runs writes an empty report", async () => {
   const { status, stdout } = await keelson(
     "course simple-1 --replica true --seed 1 --shard 2/2 --report json=empty.json",
   );
@@ -64,13 +64,13 @@ test("a shard beyond the last run has a report without runs", async () => {
 });
 
 for (const [words, message] of [
-  ["--shard 1/2", /^--shard needs --seed: simple-1 has none/],
+  ["--shard 1/2", /^--shard needs --seed: simple-1 has no seed/],
   ["--resume --report json=r.json", /^--resume needs --seed/],
   ["--seed 1 --resume --report junit=r.xml", /^--resume needs one --report json=FILE/],
-  ["--seed 1 --shard 1/2 --view", /^--shard and --view exclude each other/],
-  ["--seed 1 --shard 1/2 --report gradescope=r.json", /^--shard and --report gradescope exclude each other/],
+  ["--seed 1 --shard 1/2 --view", /^--shard and --view are mutually exclusive/],
+  ["--seed 1 --shard 1/2 --report gradescope=r.json", /^--shard and --report gradescope are mutually exclusive/],
 ] as const) {
-  test(`refused: ${words}`, async () => {
+  test(`keelson course rejects ${words}`, async () => {
     const parsing = courseCommand().parseAsync(["simple-1", ...words.split(" ")], { from: "user" });
     await assert.rejects(parsing, { name: "ConfigError", message });
   });

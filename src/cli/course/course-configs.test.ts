@@ -6,7 +6,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { PACKAGE_ROOT } from "../package.ts";
 import { loadConfigs } from "./course-configs.ts";
 
-test("a config saved in UTF-16, as PowerShell does, is the same config", () => {
+test("loadConfigs reads a UTF-16 config file, as written by PowerShell", () => {
   const directory = temporaryDirectory();
   const own = path.join(PACKAGE_ROOT, "configs", "simple-1.json");
   const file = path.join(directory, "simple-1.json");

@@ -49,7 +49,7 @@ function configFile(name: string): string {
   const own = path.join(CONFIGS, `${path.basename(name, ".json")}.json`);
   const isUsualPath = name === path.basename(name) || path.dirname(path.normalize(name)) === "configs";
   if (isUsualPath && existsSync(own)) return path.relative(process.cwd(), own);
-  throw new ConfigError(`there is no config "${name}"; give a file, all, or one of ${ownConfigNames().join(", ")}`);
+  throw new ConfigError(`there is no config "${name}"; specify a file, all, or one of ${ownConfigNames().join(", ")}`);
 }
 
 function ownConfigNames(): string[] {

@@ -37,7 +37,7 @@ function courseLog(...words: readonly string[]): { status: number | null; stdout
   return { status, stdout, stderr };
 }
 
-test("prints a run in columns", () => {
+test("course log prints one column per replica", () => {
   const { status, stdout, stderr } = courseLog(RUN, "--width", "50");
   assert.deepEqual([status, stderr], [0, ""]);
   assert.equal(
@@ -52,7 +52,7 @@ test("prints a run in columns", () => {
   );
 });
 
-test("shows messages of a trace that is elsewhere, and filters by replica, type and time", () => {
+test("course log shows messages from --trace, and filters by replica, type and time", () => {
   const traced = courseLog(
     RUN,
     "--trace",
@@ -71,7 +71,7 @@ test("shows messages of a trace that is elsewhere, and filters by replica, type 
   assert.equal(one.stdout, "  seconds │ 0001\n    2.000 │ ! trouble\n");
 });
 
-test("says which kinds there are when nothing matches, and that messages need a trace", () => {
+test("course log lists the available types when a filter matches nothing", () => {
   const { status, stdout, stderr } = courseLog(RUN, "--type", "append");
   assert.equal(status, 0);
   assert.equal(stdout.split("\n").length, 2, "the heading only");
@@ -83,37 +83,37 @@ test("says which kinds there are when nothing matches, and that messages need a 
 
 const MISTAKES: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["a path that does not exist", [join(RUN, "none")], /^keelson: .*none: no such file or directory\n$/],
-  ["a file that is no log", [PROGRAM], /^keelson: .*keelson:1: not a merged log: .*\n$/],
-  ["no path", [], /^keelson: missing required argument 'path'\n$/],
+  ["a file that is not a merged log", [PROGRAM], /^keelson: .*keelson:1: not a merged log: .*\n$/],
+  ["a missing path argument", [], /^keelson: missing required argument 'path'\n$/],
   ["an unknown flag", [RUN, "--bogus"], /^keelson: unknown option '--bogus'; allowed: --replica, .*--width, --help\n$/],
   [
     "a replica that is not in the run",
     [RUN, "--replica", "0009"],
-    /^keelson: --replica 0009: the run has 0000, 0001\n$/,
+    /^keelson: --replica 0009: no such replica; the run has 0000, 0001\n$/,
   ],
   [
-    "a malformed replica",
+    "a malformed replica ID",
     [RUN, "--replica", "x"],
     /^keelson: option '--replica <ids>' argument 'x' is invalid\. .*\n$/,
   ],
   [
-    "a time that is no number",
+    "a non-numeric time",
     [RUN, "--from", "x"],
     /^keelson: option '--from <seconds>' argument 'x' is invalid\. .*\n$/,
   ],
   ["times in the wrong order", [RUN, "--from", "2", "--to", "1"], /^keelson: --from 2 is after --to 1\n$/],
-  ["a width that cannot be", [RUN, "--width", "3"], /^keelson: option '--width <columns>' .* from 40 to 1000\.\n$/],
+  ["an out-of-range width", [RUN, "--width", "3"], /^keelson: option '--width <columns>' .* from 40 to 1000\.\n$/],
 ];
 
 for (const [what, words, message] of MISTAKES) {
-  test(`${what} is one clear line and exit status 2`, () => {
+  test(`course log rejects ${what} with a one-line error and exit status 2`, () => {
     const { status, stdout, stderr } = courseLog(...words);
     assert.match(stderr, message);
     assert.deepEqual([status, stdout], [2, ""]);
   });
 }
 
-test("its help names every flag", () => {
+test("course log --help lists every flag", () => {
   const { status, stdout } = courseLog("--help");
   assert.equal(status, 0);
   for (const flag of ["--replica", "--type", "--from", "--to", "--trace", "--width"])

@@ -34,7 +34,7 @@ export function courseLogCommand(): Command {
     .option(
       "--type <types>",
       "show only these message and event types, for example put,append,kill,out,err",
-      listOf({ pattern: /./, words: "types of messages, kinds of events, out, err" }),
+      listOf({ pattern: /./, words: "message types, event types, out, err" }),
     )
     .option("--from <seconds>", "start time", seconds)
     .option("--to <seconds>", "end time", seconds)
@@ -64,7 +64,7 @@ function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | un
   const chosen = asked?.map((id) => (replicas.includes(id) ? id : id.toUpperCase())) ?? replicas;
   const unknown = chosen.find((id) => !replicas.includes(id));
   if (unknown === undefined) return chosen;
-  throw new ConfigError(`--replica ${unknown}: the run has ${replicas.join(", ") || "no replicas"}`);
+  throw new ConfigError(`--replica ${unknown}: no such replica; the run has ${replicas.join(", ") || "no replicas"}`);
 }
 
 /** Lists the existing types, for a filter that matched none. */

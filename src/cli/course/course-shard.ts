@@ -24,13 +24,13 @@ export function requireShardable(flags: CourseShardFlags, configs: readonly Load
   const { resume = false, report = [], view = false } = flags;
   const isShard = shardOf(flags) !== undefined;
   if (isShard && view)
-    throw new ConfigError("--shard and --view exclude each other; use keelson trace view afterwards");
+    throw new ConfigError("--shard and --view are mutually exclusive; use keelson trace view afterwards");
   if (isShard && report.some(({ format }) => format === "gradescope")) {
-    const advice = "write json=FILE here, and give gradescope=FILE to keelson merge";
-    throw new ConfigError(`--shard and --report gradescope exclude each other: a grade needs all runs; ${advice}`);
+    const advice = "use json=FILE here, and pass gradescope=FILE to keelson merge";
+    throw new ConfigError(`--shard and --report gradescope are mutually exclusive: a grade needs all runs; ${advice}`);
   }
   if (resume && jsonReportFiles(flags).length !== 1)
-    throw new ConfigError("--resume needs one --report json=FILE: the file to go on from");
+    throw new ConfigError("--resume needs one --report json=FILE to read the completed runs from");
   if (isShard || resume) for (const loaded of configs) requireFirstSeed(loaded, flags);
 }
 
@@ -76,7 +76,7 @@ function save(runs: ShardRuns, flags: CourseShardFlags): void {
 function requireFirstSeed({ config }: LoadedCourseConfig, { seed = config.seed, shard }: CourseShardFlags): number {
   if (seed !== undefined) return seed;
   const flag = shard === undefined ? "--resume" : "--shard";
-  throw new ConfigError(`${flag} needs --seed: ${config.name} has none, and each start would draw another`);
+  throw new ConfigError(`${flag} needs --seed: ${config.name} has no seed, and every invocation must use the same one`);
 }
 
 function jsonReportFiles({ report = [] }: CourseShardFlags): readonly string[] {

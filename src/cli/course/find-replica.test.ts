@@ -21,7 +21,7 @@ function enter(files: Readonly<Record<string, number | string>>): void {
 describe("the default replica", () => {
   afterEach(() => process.chdir(ROOT));
 
-  test("is the program of either course", () => {
+  test("findReplica defaults to ./3700kvstore or ./4730kvstore", () => {
     for (const [files, expected] of [
       [{ "3700kvstore": 0o755 }, "./3700kvstore"],
       [{ "4730kvstore": 0o755, "4730kvstore.go": 0o644 }, "./4730kvstore"],
@@ -33,7 +33,7 @@ describe("the default replica", () => {
     }
   });
 
-  test("is never ours if the student's can't be started", () => {
+  test("findReplica does not fall back to Keelson's replica if the student's replica cannot start", () => {
     for (const [files, message] of [
       [{ "3700kvstore.py": 0o755 }, /only 3700kvstore\.py; .*--replica "python3 3700kvstore\.py"/],
       [{ "4700KVStore": 0o755 }, /only 4700KVStore; build or rename it/],
@@ -46,7 +46,7 @@ describe("the default replica", () => {
     }
   });
 
-  test("is ours only with a notice, and is graded only in our own directory", () => {
+  test("findReplica falls back to Keelson's replica with a notice, but never for a graded run", () => {
     enter({});
     assert.throws(() => findReplica(undefined, { isGraded: true }), /no replica to test/);
     assert.match(findReplica(undefined, { isGraded: false }).notice ?? "", /Keelson's own replica/);

@@ -33,14 +33,14 @@ function isReportFormat(text: string): text is ReportFormat {
 
 /** Reports a bad path before the runs instead of after them. Creates missing directories. */
 export function requireWritable(flag: string, file: string): void {
-  if (file === "") throw new ConfigError(`${flag}: the file has no name`);
+  if (file === "") throw new ConfigError(`${flag}: the file name is empty`);
   requireDirectory(`${flag} ${file}: directory`, path.dirname(path.resolve(file)));
   if (existsSync(file) && statSync(file).isDirectory()) throw new ConfigError(`${flag} ${file}: this is a directory`);
 }
 
 /** Creates the directory if it is missing. */
 export function requireDirectory(flag: string, directory: string): void {
-  if (directory === "") throw new ConfigError(`${flag}: the directory has no name`);
+  if (directory === "") throw new ConfigError(`${flag}: the directory name is empty`);
   try {
     mkdirSync(directory, { recursive: true });
     accessSync(directory, constants.W_OK);

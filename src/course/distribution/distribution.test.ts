@@ -18,7 +18,7 @@ function sample(seed: number, more: Partial<RunSample> = {}): RunSample {
 
 const RUNS = Array.from({ length: 20 }, (_, at) => sample(at + 1));
 
-test("each quantile is the value of a run, and the worst seed is named, whatever the order of the runs", () => {
+test("distributionsOf reports quantiles and the worst seed regardless of run order", () => {
   for (const runs of [RUNS, RUNS.toReversed()]) {
     const [calm, none] = distributionsOf(runs);
     assert.equal(none, undefined);
@@ -40,7 +40,7 @@ test("each quantile is the value of a run, and the worst seed is named, whatever
   }
 });
 
-test("a measure that no run has is left out, and one that some have counts those", () => {
+test("distributionsOf counts only the runs that have a metric, and omits metrics with no values", () => {
   const [first, ...others] = RUNS;
   assert.ok(first !== undefined);
   const { "hop median ms": _, ...values } = first.values;
@@ -56,7 +56,7 @@ test("a measure that no run has is left out, and one that some have counts those
   );
 });
 
-test("runs that failed are counted, named and shown with their replay command; configs stay apart", () => {
+test("formatDistributions lists failed runs per config, with their replay commands", () => {
   const failed = sample(3, { config: "rough", passed: false, reason: "linearizable: no order" });
   const distributions = distributionsOf([...RUNS, failed, sample(4, { config: "rough" })]);
   const rough = distributions.find(({ config }) => config === "rough");
@@ -68,7 +68,7 @@ test("runs that failed are counted, named and shown with their replay command; c
     colors: false,
     replay: (config, seed) => `again ${config} ${seed}`,
   });
-  assert.match(text, /^calm {2}20 of 20 passed \(95 % sure: 84\.\.100 %\); full or better in everything: 15\n/);
+  assert.match(text, /^calm {2}20 of 20 passed \(95 % CI: 84\.\.100 %\); runs with full credit or better: 15\n/);
   assert.match(text, /│ messages +│ +10 │ +20 │ +100 │ +180 │ +200 │ +15 │ +0 │ +0 │ +5 │ +seed 20 │/);
   assert.match(text, /\nrough {2}1 of 2 passed/);
   assert.match(text, /\nfailed rough seed 3: linearizable: no order\n {2}again: again rough 3$/);

@@ -24,7 +24,7 @@ export function formatDistributions(
           `  again: ${replay(one.config, seed)}`,
         ]);
       const more = one.failed.length - FAILED_SHOWN;
-      const rest = more > 0 ? [`${more} more failed; --json names all`] : [];
+      const rest = more > 0 ? [`${more} more failed; use --json to list them all`] : [];
       return [heading(one, paint), measuresTable(one.measures, paint), ...failed, ...rest].join("\n");
     })
     .join("\n\n");
@@ -32,8 +32,8 @@ export function formatDistributions(
 
 function heading({ config, runs, passes, passRate, fullScores }: ConfigDistribution, paint: Paint): string {
   const passed = paint(passes === runs ? "good" : "bad", `${passes} of ${runs} passed`);
-  const sure = `95 % sure: ${percent(passRate.low)}..${percent(passRate.high)} %`;
-  return `${paint("strong", config)}  ${passed} (${sure}); full or better in everything: ${fullScores}`;
+  const interval = `95 % CI: ${percent(passRate.low)}..${percent(passRate.high)} %`;
+  return `${paint("strong", config)}  ${passed} (${interval}); runs with full credit or better: ${fullScores}`;
 }
 
 function measuresTable(measures: readonly MeasureDistribution[], paint: Paint): string {

@@ -18,7 +18,7 @@ function mergedLines(directory: string): readonly string[] {
   return readFileSync(join(directory, "run.log"), "utf8").trimEnd().split("\n").slice(1);
 }
 
-test("a line names time, replica, role and source in fixed columns", () => {
+test("formatLogLine prints time, replica, role and source in fixed columns", () => {
   assert.equal(
     formatLogLine({ at: 5012.345, replica: "0001", role: "leader", source: "out", text: "hello  world" }),
     "  5.012345 0001 leader   out hello  world",
@@ -29,7 +29,7 @@ test("a line names time, replica, role and source in fixed columns", () => {
   );
 });
 
-test("every line comes back as it was written, save control characters", () => {
+test("log lines round-trip through format and parse, except for control characters", () => {
   const line: fc.Arbitrary<LogLine> = fc.record({
     at: fc.integer({ min: 0, max: 10 ** 9 }).map((micros) => micros / 1000),
     replica: fc.constantFrom("0000", "00A1", undefined),
@@ -49,13 +49,13 @@ test("every line comes back as it was written, save control characters", () => {
   );
 });
 
-test("what is no line of a merged log is not taken for one", () => {
+test("parseLogLine rejects malformed lines", () => {
   for (const text of ["", "hello", "5.0 0001 leader out x", "  5.012345 0001 king     out x"]) {
     assert.equal(parseLogLine(text), undefined, text);
   }
 });
 
-test("pieces are put together into lines, however they are cut", () => {
+test("LineSplitter reassembles lines across arbitrary chunk boundaries", () => {
   fc.assert(
     fc.property(fc.array(fc.stringMatching(/^[ab\n]{0,6}$/)), (pieces) => {
       const splitter = new LineSplitter();
@@ -68,11 +68,11 @@ test("pieces are put together into lines, however they are cut", () => {
   );
 });
 
-test("a carriage return before the end of a line is dropped", () => {
+test("LineSplitter strips the carriage return of a CRLF line ending", () => {
   assert.deepEqual(new LineSplitter().push("a\r\nb\r\n"), ["a", "b"]);
 });
 
-test("a line without an end keeps its beginning only, in bounded memory", () => {
+test("LineSplitter truncates an overlong line", () => {
   const splitter = new LineSplitter();
   for (let piece = 0; piece < 100; piece++) assert.deepEqual(splitter.push("x".repeat(1000)), []);
   const [line = ""] = splitter.push("\n");
@@ -80,7 +80,7 @@ test("a line without an end keeps its beginning only, in bounded memory", () => 
   assert.deepEqual(splitter.push("next\n"), ["next"]);
 });
 
-test("a flood gate bounds lines and characters, of a second and of the run, and counts what it leaves out", () => {
+test("OutputLimiter enforces per-second and per-run limits, and counts dropped lines", () => {
   const loose = { linesPerSecondMax: 99, linesPerRunMax: 99, charactersPerSecondMax: 99, charactersPerRunMax: 99 };
   const admitted = (limits: Partial<OutputLimits>): string => {
     const gate = new OutputLimiter({ ...loose, ...limits });
@@ -96,7 +96,7 @@ test("a flood gate bounds lines and characters, of a second and of the run, and 
   assert.equal(admitted({ charactersPerRunMax: 8 }), "++++---");
 });
 
-test("all replicas' output is merged in order of time, and kept for each replica as it was printed", () => {
+test("RunLogWriter writes a chronological merged log and a raw log per replica", () => {
   const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory: join(directory, "new", "run") });
   log.output({ replica: "0000", role: "follower", stream: "stdout", text: "one\ntw", at: 10 });
@@ -122,7 +122,7 @@ test("all replicas' output is merged in order of time, and kept for each replica
   assert.equal(readFileSync(join(run, "0001.log"), "utf8"), "oops\n\u001b[2Jgone\nunfinished\n");
 });
 
-test("a flood is bounded, and the log says how many lines were left out", () => {
+test("RunLogWriter limits excessive output and logs the number of dropped lines", () => {
   const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory, limits: { ...DEFAULT_OUTPUT_LIMITS, linesPerSecondMax: 3 } });
   for (let line = 0; line < 1000; line++) {
@@ -140,7 +140,7 @@ test("a flood is bounded, and the log says how many lines were left out", () => 
   );
 });
 
-test("a leader who is named again is told once, until another is named", () => {
+test("RunLogWriter logs the leader only when it changes", () => {
   const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   ["0000", "0000", "0001", "0001", "0000"].forEach((replica, at) => {
@@ -153,7 +153,7 @@ test("a leader who is named again is told once, until another is named", () => {
   );
 });
 
-test("a disk that fails stops the log, not the run", () => {
+test("RunLogWriter records a write error instead of throwing", () => {
   const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   log.output({ replica: "no/such/folder", role: "follower", stream: "stdout", text: "x\n", at: 1 });
@@ -162,7 +162,7 @@ test("a disk that fails stops the log, not the run", () => {
   log.close();
 });
 
-test("the runner's events become lines of the log; messages and operations do not", () => {
+test("logEventOf converts runner events, and ignores messages and client operations", () => {
   const events: TraceEvent[] = [
     { type: "kill", at: 1, replica: "0000", signal: "SIGTERM" },
     { type: "crash", at: 2, replica: "0001", detail: "exit status 1" },
@@ -193,7 +193,7 @@ test("the runner's events become lines of the log; messages and operations do no
   );
 });
 
-test("a stall of the runner is logged, and its small delays are not", () => {
+test("runner stalls are logged only if they last at least 100 ms", () => {
   const entryFor = (longestMs: number) =>
     logEventOf({ type: "annotation", at: 1, topic: "lateness", text: "late", lateness: { totalMs: 400, longestMs } });
   assert.equal(entryFor(99), undefined);
@@ -201,7 +201,7 @@ test("a stall of the runner is logged, and its small delays are not", () => {
   assert.equal(logEventOf({ type: "annotation", at: 1, text: "any other remark" })?.text, "any other remark");
 });
 
-test("logs of replicas that an earlier run left in the directory go", () => {
+test("RunLogWriter deletes replica logs from an earlier run", () => {
   const directory = temporaryDirectory();
   for (const file of ["0001.log", "notes.log"]) writeFileSync(join(directory, file), "earlier");
   new RunLogWriter({ directory }).close();

@@ -10,11 +10,11 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 const { quietMs, raft } = courseSettings;
 const ids = ["0000", "0001", "0002"];
 
-test("its first message is a broadcast hello, and names no leader", () => {
+test("a course replica first broadcasts a hello with an unknown leader", () => {
   assert.deepEqual(started().heard, [{ src: "0001", dst: "FFFF", leader: "FFFF", type: "hello" }]);
 });
 
-test("it sends nothing at first except responses, and clients wait", () => {
+test("during the startup quiet period, a course replica only responds to peers and queues client requests", () => {
   const { replica, heard, passTo } = started();
   replica.receive({ src: "0015", dst: "0001", leader: "FFFF", type: "put", MID: "M", key: "K", value: "V" }, 0);
   passTo(quietMs - raft.tickMs);
@@ -27,7 +27,7 @@ test("it sends nothing at first except responses, and clients wait", () => {
   );
 });
 
-test("it asks for votes soon after that, before clients come at 5 s", () => {
+test("a course replica starts an election before the clients start at 5 s", () => {
   const { heard, passTo } = started();
   passTo(4_700);
   assert.deepEqual(
@@ -39,14 +39,14 @@ test("it asks for votes soon after that, before clients come at 5 s", () => {
   );
 });
 
-test("a replica with a past speaks at once: the others know it already", () => {
+test("a course replica with restored state skips the startup quiet period", () => {
   const hardState = { currentTerm: 4, votedFor: undefined, commitIndex: 0 };
   const { heard, passTo } = started({ restored: { hardState } });
   passTo(1_000);
   assert.ok(heard.some(({ type }) => type === "PreVote"));
 });
 
-test("a message with any field replaced is ignored, by followers and leaders alike", () => {
+test("a course replica ignores a peer message with any corrupted field", () => {
   const messages = messagesOfAnElection();
   const kinds = new Set(messages.map(({ type }) => type));
   assert.ok(kinds.has("AppendEntries") && kinds.has("AppendEntriesResponse") && kinds.has("Answered"));
@@ -64,7 +64,7 @@ test("a message with any field replaced is ignored, by followers and leaders ali
   );
 });
 
-test("whatever JSON comes, nothing is thrown, and nothing is sent that breaks the protocol", () => {
+test("arbitrary JSON input never makes a course replica throw or send an invalid message", () => {
   const types = ["AppendEntries", "Answered", "get", "put", "hello", "__proto__", "constructor"];
   const address = fc.constantFrom(...ids, "0015", "FFFF", "", "zzzz");
   const known = fc.record(

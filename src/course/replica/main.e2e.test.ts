@@ -14,7 +14,7 @@ import { parseReplicaLine } from "../../lab/trace/index.ts";
 const program = fileURLToPath(new URL("main.ts", import.meta.url));
 const root = temporaryDirectory();
 
-test("it says hello to its port, writes log and state where it is told to, nothing else, and ends at once on SIGTERM", async () => {
+test("the replica process sends hello, uses the configured log and state directories, and exits on SIGTERM", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
   await once(simulator, "listening");
   const [logs, state] = [path.join(root, "logs"), path.join(root, "state")];
@@ -37,7 +37,7 @@ test("it says hello to its port, writes log and state where it is told to, nothi
   assert.match(readFileSync(path.join(state, "state.jsonl"), "latin1"), /^\{"keelson":"course-state",.*\n$/);
 });
 
-test("its log goes to standard output when that is asked for, and so do its state lines for traces", async () => {
+test("the replica process prints its debug log and trace state lines to stdout when configured", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
   await once(simulator, "listening");
   const replica = start([String(simulator.address().port), "0001", "0002", "0000"], {
@@ -54,7 +54,7 @@ test("its log goes to standard output when that is asked for, and so do its stat
   assert.equal(parseReplicaLine(state, { replica: "0001", at: 0 })?.kind, "event");
 });
 
-test("without a variable, it prints each change of role and term, and no requests", async () => {
+test("by default, the replica process prints role and term changes but not requests", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
   await once(simulator, "listening");
   const ports = new Map<string, number>();
@@ -88,7 +88,7 @@ test("without a variable, it prints each change of role and term, and no request
   assert.match(outputs.map(({ text }) => text).join(""), /^candidate in term (\d+),.*^leader in term \1,/ms);
 });
 
-test("it ends when its simulator is gone: each refused datagram is reported to the next one, not to who waits for messages", async () => {
+test("the replica process exits after the simulator closes its socket", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
   await once(simulator, "listening");
   const replica = start([String(simulator.address().port), "0000", "0001", "0002", "0003", "0004"], {});
@@ -98,7 +98,7 @@ test("it ends when its simulator is gone: each refused datagram is reported to t
   assert.equal(status, 0);
 });
 
-test("a replica that is started without a simulator says how to run it", async () => {
+test("the replica process prints usage advice if no simulator is listening", async () => {
   const unused = createSocket("udp4").bind(0, "127.0.0.1");
   await once(unused, "listening");
   const { port } = unused.address();
@@ -110,14 +110,14 @@ test("a replica that is started without a simulator says how to run it", async (
   assert.match(output.text, new RegExp(`no simulator is listening on UDP port ${port}.*\\./run .*course shell`));
 });
 
-test("what it cannot work with is one line on stderr, and exit status 2", async () => {
+test("the replica process reports invalid arguments or state with one line and exit status 2", async () => {
   const damaged = path.join(root, "damaged");
   const cases: readonly (readonly [readonly string[], string])[] = [
     [[], "usage: 3700kvstore <UDP port> <own id> <other id> [<other id> ...]"],
     [["7000", "0000"], "usage: "],
     [["70000", "0000", "0001"], 'port "70000" is not a UDP port (1 to 65535)'],
     [["7000", "0000", "1"], 'id "1" is not four hex digits'],
-    [["7000", "0000", "0001", "0000"], "the ids 0000 0001 0000 repeat one"],
+    [["7000", "0000", "0001", "0000"], "the ids 0000 0001 0000 contain a duplicate"],
     [["7000", "0000", "0001"], `${path.join(damaged, "state.jsonl")} is not a state file of this version`],
   ];
   const { StateFile } = await import("./state-file.ts");

@@ -116,7 +116,7 @@ function parseArguments([port, id, ...others]: readonly string[]): Arguments | s
   const ids = [id, ...others];
   const malformed = ids.find((candidate) => !isAddress(candidate));
   if (malformed !== undefined) return `id "${malformed}" is not four hex digits; ${usage}`;
-  if (new Set(ids).size !== ids.length) return `the ids ${ids.join(" ")} repeat one; ${usage}`;
+  if (new Set(ids).size !== ids.length) return `the ids ${ids.join(" ")} contain a duplicate; ${usage}`;
   return { port: number, id, others };
 }
 

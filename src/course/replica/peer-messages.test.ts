@@ -49,7 +49,7 @@ const messages: Readonly<Record<string, Readonly<Record<string, fc.Arbitrary<unk
 };
 
 for (const [type, fields] of Object.entries(messages)) {
-  test(`${type} arrives as it was sent, with the report on answers`, () => {
+  test(`a ${type} peer message round-trips, including its answered field`, () => {
     const envelope = { type: fc.constant(type), from: fc.constant(from), to: fc.constant(to), term: count };
     const message = fc.record({ ...envelope, ...fields }, plain) as unknown as fc.Arbitrary<Message>;
     const answered = fc.record({ term: count, through: count, doubtful: fc.array(count) }, plain);
@@ -63,12 +63,12 @@ for (const [type, fields] of Object.entries(messages)) {
   });
 }
 
-test("a notice has nothing but the report on answers", () => {
+test("a peer message with only the answered field round-trips", () => {
   const sent = { from, answered: { term: 3, through: 9, doubtful: [7] }, raft: undefined };
   assert.deepEqual(decodePeerMessage(onTheWire(sent)), sent);
 });
 
-test("a message of an unknown type is refused, even with a right sum", () => {
+test("decodePeerMessage rejects an unknown type even if the checksum is valid", () => {
   for (const type of ["__proto__", "constructor", "toString", "hello", "InstallSnapshot"]) {
     const raft = { type, from, to, term: 1 } as unknown as Message;
     assert.equal(
@@ -79,14 +79,14 @@ test("a message of an unknown type is refused, even with a right sum", () => {
   }
 });
 
-test("a put takes no more room in an entry than in its client's datagram, whatever its characters", () => {
+test("encodeEntry stores a put's strings without extra escaping", () => {
   const value = '"\\\u4e2d\u{1F600}'.repeat(100);
   const put = { client: "0015", MID: "M", key: "K", value };
   const encoded = encodeEntry({ index: 4, term: 2, type: "command", command: encodePutCommand(put) });
   assert.deepEqual(encoded, [4, 2, ["0015", "M", "K", value]]);
 });
 
-test("what is nothing like an entry is refused", () => {
+test("decodeEntry rejects malformed entries", () => {
   for (const value of [null, {}, [], [1], [1, 1, "x"], [1, 1, null], [1, 1, ["a", "b", "c"]], [1, 1, [1, 2, 3, 4]]]) {
     assert.equal(decodeEntry(value), undefined, JSON.stringify(value));
   }

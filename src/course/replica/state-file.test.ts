@@ -12,11 +12,11 @@ import { encodePutCommand } from "./store.ts";
 const root = temporaryDirectory();
 
 const hardState = { currentTerm: 3, votedFor: "0002", commitIndex: 1 };
-test("the first start finds nothing", () => {
+test("StateFile is empty on the first start", () => {
   assert.deepEqual(open("first").restored, {});
 });
 
-test("a restart finds term, vote, commit index, log, and which puts were answered", () => {
+test("StateFile restores the term, vote, commit index, log and acknowledged puts", () => {
   const file = open("restart");
   const entries = [noOp(1, 1), command(2, 1), noOp(3, 3)];
   save(file, { entries: entries.slice(0, 1) });
@@ -28,21 +28,21 @@ test("a restart finds term, vote, commit index, log, and which puts were answere
   assert.deepEqual(open("restart").restored, { entries, hardState, answered });
 });
 
-test("a vote that was taken back with a new term stays taken back", () => {
+test("StateFile does not restore a vote that a new term cleared", () => {
   const file = open("vote");
   save(file, { hardState });
   save(file, { hardState: { currentTerm: 4, votedFor: undefined, commitIndex: 1 } });
   assert.deepEqual(open("vote").restored.hardState, { currentTerm: 4, votedFor: undefined, commitIndex: 1 });
 });
 
-test("entries replace whatever stood from the first one on", () => {
+test("StateFile truncates the log when saved entries overlap existing ones", () => {
   const file = open("replace");
   save(file, { entries: [noOp(1, 1), command(2, 1), command(3, 1)] });
   save(file, { entries: [noOp(2, 2)] });
   assert.deepEqual(open("replace").restored.entries, [noOp(1, 1), noOp(2, 2)]);
 });
 
-test("a file of version 1 is read, and becomes one of this version", () => {
+test("StateFile reads a version 1 file and upgrades it", () => {
   open("old");
   overwrite(
     "old",
@@ -64,20 +64,20 @@ test("a file of version 1 is read, and becomes one of this version", () => {
   assert.deepEqual(open("old").restored, state);
 });
 
-test("a restart after a restart finds what both incarnations saved", () => {
+test("StateFile keeps saved state across two restarts", () => {
   save(open("twice"), { entries: [noOp(1, 1)], hardState });
   save(open("twice"), { entries: [command(2, 3)] });
   assert.deepEqual(open("twice").restored, { entries: [noOp(1, 1), command(2, 3)], hardState });
 });
 
-test("a Ready with nothing to save writes nothing", () => {
+test("StateFile writes nothing for an empty update", () => {
   const file = open("nothing");
   const before = contents("nothing");
   save(file, {});
   assert.equal(contents("nothing"), before);
 });
 
-test("a torn last line is dropped, wherever it was torn", () => {
+test("StateFile drops a last line that is truncated at any offset", () => {
   save(open("torn"), { entries: [noOp(1, 1)], hardState });
   const whole = contents("torn");
   save(open("torn"), { entries: [command(2, 3), command(3, 3)] });
@@ -91,7 +91,7 @@ test("a torn last line is dropped, wherever it was torn", () => {
   assert.deepEqual(open("torn").restored.entries, [noOp(1, 1), command(2, 5)]);
 });
 
-test("damage before the last line is refused, with file and line", () => {
+test("StateFile rejects corruption before the last line, and reports the file and line", () => {
   const file = open("damaged");
   for (const index of [1, 2, 3]) save(file, { entries: [command(index, 1)], hardState });
   const [header = "", one = "", two = "", three = ""] = contents("damaged").split("\n");
@@ -100,21 +100,21 @@ test("damage before the last line is refused, with file and line", () => {
     "not an object": [[header, "5", two, three], 2],
     "a list": [[header, "[]", two, three], 2],
     "a malformed entry": [[header, '{"entries":[[1]]}', two, three], 2],
-    "entries that are none": [[header, '{"entries":7}', two, three], 2],
+    "entries that are not an array": [[header, '{"entries":7}', two, three], 2],
     "a malformed hard state": [[header, one, '{"hardState":{"currentTerm":"3","commitIndex":0}}', three], 3],
     "a snapshot": [[header, one, '{"snapshot":{"lastIncludedIndex":1}}', three], 3],
-    "a malformed record of answers": [[header, one, '{"answered":{"through":"3","doubtful":[]}}', three], 3],
+    "a malformed answered field": [[header, one, '{"answered":{"through":"3","doubtful":[]}}', three], 3],
     "a line that is missing": [[header, one, three], 3],
     "an empty line": [[header, one, "", two, three], 3],
   };
   for (const [damage, [lines, at]] of Object.entries(damages)) {
     overwrite("damaged", `${lines.join("\n")}\n`);
     const place = `${path.join(root, "damaged", "state.jsonl")}:${at}`;
-    assert.throws(() => open("damaged"), matching(`${place} is damaged`), damage);
+    assert.throws(() => open("damaged"), matching(`${place} is corrupt`), damage);
   }
 });
 
-test("a file with another header is refused, and stays as it is", () => {
+test("StateFile rejects a file with an unknown header and leaves it unchanged", () => {
   open("foreign");
   for (const text of ["", "{}\n", '{"keelson":"course-state","version":3}\n', "hello\n"]) {
     overwrite("foreign", text);
@@ -126,7 +126,7 @@ test("a file with another header is refused, and stays as it is", () => {
   }
 });
 
-test("a directory that cannot be made is an error, not a silent start without memory", () => {
+test("StateFile throws if its directory cannot be created", () => {
   writeFileSync(path.join(root, "a-file"), "");
   assert.throws(() => open("a-file/below"));
 });

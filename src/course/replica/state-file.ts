@@ -65,7 +65,7 @@ function load(path: string): DurableState {
       state = append(state, parse(line));
     } catch (cause) {
       const lineNumber = at + 2; // line 1 is the header
-      throw new StateFileError(`${path}:${lineNumber} is damaged; the replica's state cannot be trusted`, { cause });
+      throw new StateFileError(`${path}:${lineNumber} is corrupt; the replica's state cannot be trusted`, { cause });
     }
   }
   return state;
@@ -79,15 +79,15 @@ function append(state: DurableState, { entries: added = [], ...rest }: DurableSt
   const entries = [...keptEntries, ...added];
   // The log is never compacted, so its indexes must count up from 1.
   const hasGap = entries.some(({ index }, position) => index !== position + 1);
-  if (hasGap) throw new TypeError("entries are missing");
+  if (hasGap) throw new TypeError("the log has a gap in its indexes");
   return { ...state, ...rest, entries };
 }
 
 function parse(text: string): DurableState {
   const line: unknown = JSON.parse(text);
-  if (typeof line !== "object" || line === null || Array.isArray(line)) throw new TypeError("not an object");
+  if (typeof line !== "object" || line === null || Array.isArray(line)) throw new TypeError("the line is not a JSON object");
   const { entries, hardState, answered, snapshot } = line as JsonObject;
-  if (snapshot !== undefined) throw new TypeError("a log that version 1 has compacted cannot be read");
+  if (snapshot !== undefined) throw new TypeError("compacted logs in format version 1 are not supported");
   return {
     ...(entries !== undefined && { entries: decodeEntries(entries) }),
     ...(hardState !== undefined && { hardState: decodeHardState(hardState as JsonObject) }),
@@ -100,19 +100,19 @@ function decodeEntries(value: unknown): Entry[] {
     // A put is a string only in format version 1.
     const parts = typeof put === "string" ? JSON.parse(put) : put;
     const entry = decodeEntry(parts === undefined ? [index, term] : [index, term, parts]);
-    if (entry === undefined) throw new TypeError("not an entry");
+    if (entry === undefined) throw new TypeError("invalid log entry");
     return entry;
   });
 }
 
 function decodeHardState({ currentTerm, votedFor, commitIndex }: JsonObject): HardState {
-  if (typeof currentTerm !== "number" || typeof commitIndex !== "number") throw new TypeError("not a hard state");
+  if (typeof currentTerm !== "number" || typeof commitIndex !== "number") throw new TypeError("invalid hardState field");
   return { currentTerm, votedFor: typeof votedFor === "string" ? votedFor : undefined, commitIndex };
 }
 
 function decodeAnswered({ through, doubtful }: JsonObject): Answered {
   const isValid = typeof through === "number" && Array.isArray(doubtful) && doubtful.every(Number.isInteger);
-  if (!isValid) throw new TypeError("not a record of answers");
+  if (!isValid) throw new TypeError('invalid "answered" field');
   return { through, doubtful: doubtful as number[] };
 }
 

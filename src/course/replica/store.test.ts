@@ -5,7 +5,7 @@ import { CourseStore, decodePutCommand, encodePutCommand, type PutCommand } from
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-test("a key has the value that was put last, and an unknown one has none", () => {
+test("CourseStore returns the latest value, or an empty string for an unknown key", () => {
   const store = new CourseStore();
   store.put(put("K", "1"));
   store.put(put("K", "2"));
@@ -14,14 +14,14 @@ test("a key has the value that was put last, and an unknown one has none", () =>
   assert.equal(store.get("constructor"), "");
 });
 
-test("a put with the same MID is carried out once", () => {
+test("CourseStore deduplicates puts by MID", () => {
   const store = new CourseStore();
   assert.deepEqual([store.put(put("K", "1")), store.put(put("K", "2")), store.put(put("K", "1"))], [true, true, false]);
   assert.equal(store.get("K"), "2");
   assert.deepEqual([store.hasApplied("K=1"), store.hasApplied("K=3")], [true, false]);
 });
 
-test("a command survives the log, whatever characters it holds", () => {
+test("a put command with arbitrary characters round-trips through its encoding", () => {
   const text = fc.string({ unit: "binary" });
   const command = fc.record({ client: text, MID: text, key: text, value: text }, { noNullPrototype: true });
   fc.assert(

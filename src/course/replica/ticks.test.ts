@@ -7,7 +7,7 @@ import { Ticks } from "./ticks.ts";
 
 const { tickMs } = courseSettings.raft;
 
-test("an idle replica gets its ticks several at once; one that has just sent something waits a whole tick for the next", () => {
+test("Ticks batches ticks while idle, and waits one full interval after the replica becomes active", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   const replica = { isUrgent: false, ticks: 0, tick: () => replica.ticks++ };
   const ticks = new Ticks(replica as unknown as CourseReplica, () => {});

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { RequestDatagram } from "../protocol.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
-test("requests wait in the order in which they came, and each datagram counts once", () => {
+test("WaitingRequests keeps arrival order and ignores duplicate MIDs", () => {
   const waiting = new WaitingRequests();
   assert.deepEqual(
     ["A", "B", "A", "C"].map((MID) => waiting.add(get(MID), 0)),
@@ -14,7 +14,7 @@ test("requests wait in the order in which they came, and each datagram counts on
   assert.deepEqual(mids(waiting.list()), ["B", "C"]);
 });
 
-test("only what has waited since the moment or longer is due; the rest goes on waiting", () => {
+test("WaitingRequests.takeSince removes only requests that arrived by the given time", () => {
   const waiting = new WaitingRequests();
   for (const [at, MID] of ["A", "B", "C"].entries()) waiting.add(get(MID), at * 100);
   assert.deepEqual(mids(waiting.takeSince(-1)), []);
@@ -23,7 +23,7 @@ test("only what has waited since the moment or longer is due; the rest goes on w
   assert.deepEqual(mids(waiting.list()), ["C"]);
 });
 
-test("the usual gap between requests settles within some seconds of them, and stands a late one", () => {
+test("WaitingRequests estimates the interval between requests despite occasional late arrivals", () => {
   for (const gapMs of [60, 75, 150]) {
     const waiting = new WaitingRequests();
     for (let at = 0; at < 40; at++) waiting.add(get(`${at}`), at * gapMs + (at % 9 === 0 ? 20 : 0));

@@ -19,7 +19,7 @@ const REPORTS: Readonly<Record<string, (run: RunResult) => string>> = {
 };
 
 for (const [name, format] of Object.entries(REPORTS)) {
-  test(`${name}: a busy machine comes before any cause, and is named in a passed run too`, () => {
+  test(`${name} report: the busy-machine warning precedes the causes, and also appears for passed runs`, () => {
     const busyMachine = { totalMs: 900, longestMs: 400, text: "The machine was busy." };
     assert.equal(format({ ...FAILED, busyMachine }).match(/machine was busy|Guess/)?.[0], "machine was busy");
     assert.match(format({ ...PASSED, busyMachine }), /machine was busy/);

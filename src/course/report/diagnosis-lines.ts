@@ -17,7 +17,8 @@ export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
   const busy = runs.filter(({ busyMachine }) => busyMachine !== undefined).length;
   if (busy === 0) return [];
   return [
-    `The machine was busy in ${busy} of ${runs.length} runs. Load can cause elections, slow answers and messages before a hello.`,
+    `The machine was busy in ${busy} of ${runs.length} runs. ` +
+      "High load can cause elections, slow responses and late hello messages.",
   ];
 }
 

@@ -9,7 +9,7 @@ import { escapeXml } from "./junit.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-test("JSON: versioned, with the summary and every run but its operations", () => {
+test("the JSON report has a version, a summary and all runs, but no client operations", () => {
   const report = JSON.parse(REPORT_FORMATS.json([PASSED, FAILED]));
   assert.equal(report.format, "keelson-course-report");
   assert.equal(report.version, 1);
@@ -19,7 +19,7 @@ test("JSON: versioned, with the summary and every run but its operations", () =>
   assert.deepEqual(report.runs[1], run);
 });
 
-test("Gradescope: points by tier, extra credit for the bonus, nothing for a run that fails correctness", () => {
+test("the Gradescope report awards points by tier, and none for a run that fails correctness", () => {
   const report = JSON.parse(REPORT_FORMATS.gradescope([PASSED, { ...FAILED, scores: scores(1000, "bonus") }]));
   const points = report.tests.map((graded: { name: string; score: number; max_score: number; status: string }) => [
     graded.name,
@@ -42,7 +42,7 @@ test("Gradescope: points by tier, extra credit for the bonus, nothing for a run 
   assert.match(report.tests[1].output, /seed 43: 1000 \(bonus, but correctness failed\)$/);
 });
 
-test("JUnit: a suite for each config, a case for each check and metric, and right counts", () => {
+test("the JUnit report has a suite per config, a case per check and metric, and correct totals", () => {
   const root = parseXml(REPORT_FORMATS.junit([PASSED, FAILED, { ...PASSED, config: "simple-1" }]));
   assert.deepEqual(root.attributes, {
     name: "keelson course",
@@ -79,7 +79,7 @@ test("JUnit: a suite for each config, a case for each check and metric, and righ
   );
 });
 
-test("JUnit stays well-formed and keeps the text, whatever a replica, a config or a seed is called", () => {
+test("the JUnit report is well-formed for arbitrary config names, seeds and check details", () => {
   const text = fc.string({ unit: "binary", maxLength: 20 });
   fc.assert(
     fc.property(text, text, text, (config, seed, detail) => {
@@ -94,7 +94,7 @@ test("JUnit stays well-formed and keeps the text, whatever a replica, a config o
   );
 });
 
-test("characters that XML cannot hold become U+FFFD", () => {
+test("escapeXml escapes markup and replaces invalid characters with U+FFFD", () => {
   assert.equal(escapeXml("a\u0000\u001b\ufffe\ud800b\t\n\u{1f600}"), "a\ufffd\ufffd\ufffd\ufffdb\t\n\u{1f600}");
   assert.equal(escapeXml(`<a b="c">&'`), "&lt;a b=&quot;c&quot;&gt;&amp;&apos;");
 });

@@ -8,7 +8,7 @@ import { formatOriginalHeading, formatOriginalLine, formatOriginalRow, formatOri
 
 const plain = { colors: false };
 
-test("a run that passed: statistics, checks and tiers as in the original", () => {
+test("./run prints a passed run's statistics, checks and tiers like the original simulator", () => {
   assert.equal(
     formatOriginalRun({ ...PASSED, scores: scores(1972, "bonus") }, plain),
     `
@@ -40,7 +40,7 @@ Median Response Latency to Clients: 0.00182 < 0.005, Full credit`,
   );
 });
 
-test("a run that failed: its errors, what failed it, its causes and the command that shows the first", () => {
+test("./run prints a failed run's errors, diagnosis and log command", () => {
   const text = formatOriginalRun(FAILED, plain);
   const end = text.slice(text.indexOf("## Correctness Checks"));
   assert.equal(
@@ -68,7 +68,7 @@ for (const [name, words] of [
   ["crash-4", "No drops, 2 leader failures, 20% read"],
   ["advanced-1", "10% drops, 2 hard partitions and 1 leader failure, 20% read"],
 ] as const) {
-  test(`the row of ${name} among all configs says what it tests`, () => {
+  test(`./run all prints a description and result row for ${name}`, () => {
     const text = readFileSync(new URL(`../../../configs/${name}.json`, import.meta.url), "utf8");
     const parsed = parseConfig(text, { file: name });
     assert.ok(parsed.ok);
@@ -84,7 +84,7 @@ for (const [name, words] of [
   });
 }
 
-test("every line of the log names its replica, and none can be forged", () => {
+test("./run prefixes each log line with its source and escapes control characters", () => {
   const printed = { type: "replica-output", at: 1234.5678, replica: "0002", stream: "stdout", text: "a\rb" } as const;
   assert.equal(formatOriginalLine(printed), "[1.2346  Replica 0002]: a\\x0db");
   assert.equal(formatOriginalLine({ type: "kill", at: 2000, replica: "0001" }), "[2.0000  Simulator]: kill 0001");

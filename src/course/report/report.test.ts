@@ -8,7 +8,7 @@ import { formatRun, formatSummary, summarize, wilsonInterval } from "./index.ts"
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-test("one run: statistics, scores, checks, verdicts, and how to run it again", () => {
+test("formatRun prints statistics, scores, checks, verdicts and the replay command", () => {
   assert.equal(
     formatRun(FAILED, { colors: false }),
     `crash-3  seed 43  FAILED  37.0 s  ./3700kvstore
@@ -23,12 +23,12 @@ test("one run: statistics, scores, checks, verdicts, and how to run it again", (
 │ messages by type                    │ 1000 append         │
 │                                     │ 960 append-response │
 │                                     │ 12 vote             │
-│ lost: chance / partition / to dead  │ 1 / 2 / 3           │
+│ lost: random / partition / dst down │ 1 / 2 / 3           │
 │ messages duplicated / reordered     │ 0 / 0               │
 │ client gets / puts                  │ 80 / 320            │
-│ gets that could not be made         │ 1                   │
-│ incorrect (of these, gets)          │ 0 (0)               │
-│ duplicate answers                   │ 12                  │
+│ gets skipped (no prior put)         │ 1                   │
+│ incorrect messages (wrong gets)     │ 0 (0)               │
+│ duplicate responses                 │ 12                  │
 │ unanswered gets / puts              │ 0 / 1               │
 │ failed gets / puts                  │ 0 / 0               │
 │ redirects                           │ 4                   │
@@ -67,17 +67,17 @@ again: keelson course configs/crash-3.json --seed 43`,
   );
 });
 
-test("many runs: one row for each config, then the seeds that failed, and each kind of warning once", () => {
+test("formatSummary prints one row per config, the failed seeds and deduplicated warnings", () => {
   const simple: RunResult = { ...PASSED, config: "simple-1" };
   assert.equal(
     formatSummary([PASSED, simple, FAILED], { colors: false }),
     `┌──────────┬────────┬───────────┬─────────────┬──────────┬────────────┬───────────┬────────┐
-│ config   │ passed │ 95 % sure │ messages    │ failures │ duplicates │ hop ms    │ e2e ms │
+│ config   │ passed │ 95 % CI   │ messages    │ failures │ duplicates │ hop ms    │ e2e ms │
 ├──────────┼────────┼───────────┼─────────────┼──────────┼────────────┼───────────┼────────┤
 │ crash-3  │ 1/2    │ 9..91 %   │ 2236.5 full │ 0 full   │ 12 none    │ 1.82 full │ 1.90   │
 │ simple-1 │ 1/1    │ 21..100 % │ 1972 bonus  │ 0 full   │ 12 none    │ 1.82 full │ 1.90   │
 └──────────┴────────┴───────────┴─────────────┴──────────┴────────────┴───────────┴────────┘
-2 of 3 runs passed. Counts are means, latencies medians, tiers the worst of all runs.
+2 of 3 runs passed. The table shows mean counts, median latencies and the worst tiers.
 failed crash-3 seed 43
   - 0003 exited with status 1.
   - A get returned a stale value.
@@ -88,7 +88,7 @@ warning crash-3 in 1 of 2 runs, first seed 43: unused setting`,
   );
 });
 
-test("configs that are scored by different metrics share a table without mixing them up", () => {
+test("formatSummary aligns the columns of configs that have different metrics", () => {
   const unscored: RunResult = { ...PASSED, config: "own", scores: PASSED.scores.slice(1, 2) };
   const rows = formatSummary([unscored, PASSED], { colors: false }).split("\n");
   assert.deepEqual(cellsOf(rows[3]), ["own", "1/1", "21..100 %", "-", "0 full", "-", "-", "1.90"]);
@@ -111,7 +111,7 @@ function cellsOf(row = ""): string[] {
     .map((cell) => cell.trim());
 }
 
-test("the tables of one run fit 80 columns, whatever a replica has sent", () => {
+test("formatRun fits 80 columns despite long or unprintable replica output", () => {
   const hostile: RunResult = {
     ...FAILED,
     checks: [{ name: "linearizable", passed: false, detail: `${"x".repeat(300)} \u001b[2J` }],
@@ -123,13 +123,13 @@ test("the tables of one run fit 80 columns, whatever a replica has sent", () => 
   assert.match(text, /1 other types/);
 });
 
-test("colours are added only where they are asked for", () => {
+test("formatRun uses colours only when they are enabled", () => {
   const colored = formatRun(FAILED, { colors: true });
   assert.ok(colored.includes("\u001b[31mFAILED\u001b[0m"));
   assert.equal(colored.replaceAll(/.\[\d+m/g, ""), formatRun(FAILED, { colors: false }));
 });
 
-test("what was never measured is a dash, not a zero", () => {
+test("formatRun prints a dash for a missing measurement", () => {
   const nothing = { count: 0, mean: undefined, median: undefined, p99: undefined, max: undefined };
   const scored: Score = { ...(PASSED.scores[3] as Score), value: undefined, tier: "none" };
   const silent: RunResult = {
@@ -144,7 +144,7 @@ test("what was never measured is a dash, not a zero", () => {
   assert.equal(summarize([silent])[0]?.metrics[0]?.value, undefined);
 });
 
-test("duplicates are named among the warnings of many runs", () => {
+test("formatSummary merges duplicate-response warnings across runs", () => {
   const duplicate = (replica: string): RunVerdict => ({
     severity: "warning",
     code: "duplicate-answer",
@@ -164,7 +164,7 @@ test("duplicates are named among the warnings of many runs", () => {
   assert.deepEqual(warnings, ["warning crash-3 in 2 of 3 runs, first seed 2: 0003 sent a duplicate answer"]);
 });
 
-test("Wilson's interval has the values of the literature", () => {
+test("wilsonInterval matches published values", () => {
   const rounded = (successes: number, trials: number): readonly number[] => {
     const { low, high } = wilsonInterval({ successes, trials });
     return [low, high].map((share) => Math.round(share * 1000) / 1000);
@@ -175,7 +175,7 @@ test("Wilson's interval has the values of the literature", () => {
   assert.deepEqual(rounded(0, 0), [0, 1]);
 });
 
-test("Wilson's interval holds the share seen and narrows with more trials", () => {
+test("wilsonInterval contains the observed rate and narrows with more trials", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1000 }), fc.double({ min: 0, max: 1, noNaN: true }), (trials, share) => {
       const successes = Math.round(trials * share);

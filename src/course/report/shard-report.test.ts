@@ -47,7 +47,7 @@ function merged(reports: readonly object[]) {
   return mergeRuns(reports.map(read).map(asCourseReport));
 }
 
-test("any number of shards, run and merged in any order, give every report of a single command", () => {
+test("merged course shards yield the unsharded reports, for any shard count and order", () => {
   const size = (max: number) => fc.integer({ min: 1, max });
   const property = fc.property(size(12), size(5), fc.nat(), (count, repeat, seed) => {
     const order = new Prng(seed);
@@ -62,12 +62,12 @@ test("any number of shards, run and merged in any order, give every report of a 
   fc.assert(property, { numRuns: 20 });
 });
 
-test("a shard has not passed before it has all its runs", () => {
+test("a shard report is not marked as passed until all its runs have finished", () => {
   const passing = resultsOf(SHARD).map((run) => ({ ...run, passed: true }));
   assert.deepEqual([reportOf({}, passing.slice(0, 1)).passed, reportOf({}, passing).passed], [false, true]);
 });
 
-test("a report that was written without --shard is its own merge", () => {
+test("merging a single unsharded report returns its runs unchanged", () => {
   const single = resultsOf(SHARD);
   assert.equal(REPORT_FORMATS.junit(merged([jsonReportOf(single)])), REPORT_FORMATS.junit(single));
 });
@@ -81,7 +81,7 @@ for (const [other, message] of [
   [reportOf({ index: 2 }, resultsOf(SHARD).slice(0, 3)), /unfinished: 2\.json has 1 of the 2 runs/],
   [
     { ...second({}), runs: FIRST.runs },
-    /2\.json is damaged: simple-1 seed 9 is repeated, or is a run of another shard/,
+    /2\.json is damaged: simple-1 seed 9 is duplicated or belongs to another shard/,
   ],
   [{ ...second({}), runs: [{}] }, /2\.json is damaged: runs\.0\.config/],
   [jsonReportOf([PASSED]), /2\.json was written without --shard/],
@@ -94,7 +94,7 @@ for (const [other, message] of [
   [second({ configs: SHARD.configs.map((one) => ({ ...one, seed: 9 })) }), /mixed settings: the --seed of crash-1/],
   [second({ configs: SHARD.configs.map((one) => ({ ...one, digest: "2222" })) }), /the digest of config crash-1/],
 ] as const) {
-  test(`refused: ${message.source.replaceAll("\\", "")}`, () => {
+  test(`merging course shards fails with: ${message.source.replaceAll("\\", "")}`, () => {
     assert.throws(() => merged(other === undefined ? [FIRST] : [FIRST, other]), { name: "ReportError", message });
   });
 }

@@ -84,7 +84,7 @@ export class ShardRuns {
     if (!hasContent(file)) return;
     const { report } = asCourseReport(readReportFile(file));
     if (report.shard === undefined)
-      throw new ReportError(`--resume: ${file} was written without --shard or --resume; give another --report`);
+      throw new ReportError(`--resume: ${file} was written without --shard or --resume; use another --report file`);
     requireResumable({ file, ...originOf(report.shard) }, originOf(this.#shard));
     this.addReport({ file, report });
   }
@@ -93,7 +93,7 @@ export class ShardRuns {
   addReport({ file, report }: ReportFile<JsonReport>): void {
     for (const run of report.runs) {
       if (!this.isDue(run))
-        throw new ReportError(`${file} is damaged: ${keyOf(run)} is repeated, or is a run of another shard`);
+        throw new ReportError(`${file} is damaged: ${keyOf(run)} is duplicated or belongs to another shard`);
       this.add(run);
     }
   }
@@ -113,7 +113,7 @@ export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly R
   if (parts.length === 1 && first !== undefined && first.report.shard === undefined) return first.report.runs;
   const shards = parts.map(({ file, report }) => {
     const { shard } = report;
-    if (shard === undefined) throw unmergeable(`${file} was written without --shard; give only the shards' reports`);
+    if (shard === undefined) throw unmergeable(`${file} was written without --shard; pass only the shards' reports`);
     const runs = new ShardRuns(shard);
     runs.addReport({ file, report });
     return { file, ...originOf(shard), shard, results: runs.results, runs: report.runs.length, runsDue: runs.size };

@@ -81,7 +81,7 @@ export function untestedLines(results: readonly StepResult[]): readonly string[]
     NEVER_STAGED,
   ];
   const item = (text: string) => hanging("- ", wrap(protocolOf(first).reword(text), TEXT_WIDTH));
-  return ["", "Still untested:", ...texts.map(item), "These mistakes are known to pass:", ...KNOWN_TO_PASS.map(item)];
+  return ["", "Still untested:", ...texts.map(item), "These bugs are known to pass:", ...KNOWN_TO_PASS.map(item)];
 }
 
 /** Returns the sections for the trace evidence, the scenario and the observed behaviour. */
@@ -109,7 +109,7 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
   if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
   const basis = basisOf(result, earlier);
   if (!concernsRule(attempt))
-    return [["verdict", "The situation was not staged: the replicas failed before it. Fix that first."], ...basis];
+    return [["verdict", "The replicas failed before the scenario could be set up. Fix that first."], ...basis];
   return [
     ["rule", rule],
     ["next", adviceAfter(result, attempt)],
@@ -133,7 +133,7 @@ function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly S
   );
   const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
   const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
-  if (failed.length > 0) return [["caution", `This may follow from the failure of ${listText(failed)}.`]];
+  if (failed.length > 0) return [["caution", `This may be caused by the failure of ${listText(failed)}.`]];
   const isTypical = concernsRule(judged.attempt) && hasSymptom(judged, judged.attempt);
   if (isTypical || before.every((step) => verdictOf(step) === "passed")) return [];
   return [["caution", "The cause may also be the rule of an earlier step, which this run has not tested."]];

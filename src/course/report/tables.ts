@@ -53,7 +53,7 @@ export function formatSummary(results: readonly ReportedRun[], { colors }: Table
   const table = plainTable([
     "config",
     "passed",
-    "95 % sure",
+    "95 % CI",
     ...metrics.map((metric) => METRIC_NAMES[metric]),
     "e2e ms",
   ]);
@@ -62,7 +62,7 @@ export function formatSummary(results: readonly ReportedRun[], { colors }: Table
   return [
     ...busyRunsLines(results).map((line) => paint("fair", line)),
     table.toString(),
-    `${passes} of ${results.length} runs passed. Counts are means, latencies medians, tiers the worst of all runs.`,
+    `${passes} of ${results.length} runs passed. The table shows mean counts, median latencies and the worst tiers.`,
     ...summaries.flatMap((summary) => [...failureLines(summary, paint), ...warningLines(summary, paint)]),
   ].join("\n");
 }
@@ -115,12 +115,12 @@ function statisticsRows(of: Statistics): readonly (readonly [string, string])[] 
     ["messages dropped / blocked", `${of.droppedMessages} / ${of.blockedMessages}`],
     ["bytes between replicas", formatCount(of.bytesBetweenReplicas)],
     ["messages by type", byType(of.messagesByType)],
-    ["lost: chance / partition / to dead", lost(of.messagesLost)],
+    ["lost: random / partition / dst down", lost(of.messagesLost)],
     ["messages duplicated / reordered", `${of.messagesDuplicated} / ${of.messagesReordered}`],
     ["client gets / puts", `${of.gets} / ${of.puts}`],
-    ["gets that could not be made", formatCount(of.getsNotGenerated)],
-    ["incorrect (of these, gets)", `${of.incorrect} (${of.incorrectGets})`],
-    ["duplicate answers", formatCount(of.duplicates)],
+    ["gets skipped (no prior put)", formatCount(of.getsNotGenerated)],
+    ["incorrect messages (wrong gets)", `${of.incorrect} (${of.incorrectGets})`],
+    ["duplicate responses", formatCount(of.duplicates)],
     ["unanswered gets / puts", `${of.unansweredGets} / ${of.unansweredPuts}`],
     ["failed gets / puts", `${of.getFailures} / ${of.putFailures}`],
     ["redirects", formatCount(of.redirects)],

@@ -5,7 +5,7 @@ import { type CourseConfig, parseConfig, runVirtually } from "./index.ts";
 
 const config = configOf({ lifetime: 30, replicas: 5, requests: 300, mix: 0.2 });
 
-test("a primary that copies every put passes, and the run is a function of its seed", () => {
+test("runVirtually passes a primary that replicates every put, and is deterministic", () => {
   const run = () => runVirtually({ config, seed: "7", makeReplica: (options) => new MemoryPrimary(options) });
   const result = run();
   assert.deepEqual(
@@ -17,7 +17,7 @@ test("a primary that copies every put passes, and the run is a function of its s
   assert.deepEqual(result, run());
 });
 
-test("other seeds give other schedules", () => {
+test("runVirtually generates different requests for different seeds", () => {
   const keys = (seed: string) =>
     runVirtually({ config, seed, makeReplica: (options) => new MemoryPrimary(options) }).operations.map(
       ({ key }) => key,
@@ -25,7 +25,7 @@ test("other seeds give other schedules", () => {
   assert.notDeepEqual(keys("1"), keys("2"));
 });
 
-test("a primary that does not copy stays below the message floor", () => {
+test("a primary that does not replicate fails the minimum message count check", () => {
   const result = runVirtually({ config, seed: "1", makeReplica: (options) => new KeepsForItself(options) });
   assert.deepEqual(
     result.checks.filter(({ passed }) => !passed).map(({ name }) => name),
@@ -33,7 +33,7 @@ test("a primary that does not copy stays below the message floor", () => {
   );
 });
 
-test("a paused replica answers what waited once it goes on", () => {
+test("a paused virtual replica responds to queued requests after it resumes", () => {
   const paused = configOf({
     lifetime: 10,
     replicas: 3,
@@ -48,7 +48,7 @@ test("a paused replica answers what waited once it goes on", () => {
   assert.ok((result.statistics.endToEndLatency.max ?? 0) > 1000);
 });
 
-test("a restarted replica has lost what it kept only in memory, and the checker sees it", () => {
+test("the checks detect that a restarted virtual replica lost its in-memory data", () => {
   const restarted = configOf({
     lifetime: 10,
     replicas: 3,

@@ -12,9 +12,9 @@ const NOT_BUILT = `<!doctype html>
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>Keelson cluster</title>
-<h1>The pages are being built</h1>
-<p>This takes a few seconds after <code>npm start</code>. The cluster already serves its clients.</p>
-<p>If this page stays, run <code>npm run site</code> in the clone of Keelson.</p>
+<h1>The web UI is being built</h1>
+<p>This takes a few seconds after <code>npm start</code>. The cluster is already serving clients.</p>
+<p>If this page does not go away, run <code>npm run site</code> in your clone of Keelson.</p>
 </html>
 `;
 
@@ -40,7 +40,7 @@ async function answerFor(name: string): Promise<SiteFile & { readonly status: nu
     const file = await processHost.poolShare.run(() => readSiteFile(name));
     if (file !== undefined) return { status: 200, ...file };
   } catch (error) {
-    return plain(500, `${messageOf(error)}\nThe cluster serves its clients all the same.\n`);
+    return plain(500, `${messageOf(error)}\nThe cluster is still serving clients.\n`);
   }
   if (name !== "cluster.html") return plain(404, "404 page not found\n");
   return { status: 503, type: "text/html; charset=utf-8", body: Buffer.from(NOT_BUILT) };

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A whole replica in few lines: the lowest id answers everything, the others redirect to it. Nothing is replicated."""
+"""A minimal replica: the lowest id answers everything, the others redirect to it. Nothing is replicated."""
 import json, socket, sys
 
 port, me, others = int(sys.argv[1]), sys.argv[2], sys.argv[3:]

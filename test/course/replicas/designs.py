@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A correct Raft replica in several designs, to check that tests judge behaviour and not one way of writing Raft.
+"""A correct Raft replica in several designs, to check that tests depend on behaviour, not on one implementation.
 
 Usage: designs.py OPTION[,OPTION...] <port> <id> <other ids...>
 

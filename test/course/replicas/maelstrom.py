@@ -1,4 +1,4 @@
-"""A Raft node for Maelstrom's workload lin-kv. Each argument plants one of MISTAKES, or chooses one of DESIGNS."""
+"""A Raft node for Maelstrom's workload lin-kv. Each argument injects one of MISTAKES, or chooses one of DESIGNS."""
 import json
 import os
 import random

@@ -4,10 +4,10 @@
 raft.py [MISTAKE] <port> <own id> <other ids...>, where MISTAKE is one of
 
   outdated-vote    votes for candidates whose log lacks entries of its own
-  stubborn-leader  leads on, whatever the others do
+  stubborn-leader  never steps down
   early-answer     answers before anything is replicated
   forgetful        keeps nothing on disk
-  rare-exception   fails where two logs differ
+  rare-exception   raises an exception when log entries conflict
 """
 import json, os, random, select, socket, sys, time
 
@@ -21,13 +21,13 @@ class Replica:
     def __init__(self, mistake, port, me, others):
         self.mistake, self.port, self.me, self.others = mistake, port, me, others
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        # On disk. The log begins with an entry that everybody has.
+        # Persistent state. Every log starts with the same sentinel entry.
         self.term, self.voted_for, self.log = 0, None, [{"term": 0, "type": "noop"}]
         self.commit = 0
         self.applied, self.store = 0, {}
         self.role, self.leader, self.votes = "follower", NOBODY, set()
         self.waiting = []  # requests that came while no leader was known
-        self.mine = {}  # what this replica put into the log as the leader, by index
+        self.mine = {}  # entries that this replica appended as leader, by index
         self.next, self.match, self.heard = {}, {}, {}
         is_restart = self.open_journal()
         self.send(NOBODY, "hello")
@@ -51,7 +51,7 @@ class Replica:
         return is_restart
 
     def save(self, start=None):
-        """Keeps term, vote and the log from `start` on; called before anybody is told."""
+        """Persists the term, vote and log from `start` on. Call this before sending any response."""
         if self.journal is not None:
             start = len(self.log) if start is None else start
             record = {"term": self.term, "voted_for": self.voted_for, "commit": self.commit}
@@ -113,7 +113,7 @@ class Replica:
                 self.answer(entry)
             mine = self.mine.pop(self.applied, None)
             if mine is not None and mine.get("MID") != entry.get("MID") and "MID" in mine:
-                self.request(mine)  # another leader's entry took its place for good
+                self.request(mine)  # another leader's entry was committed at this index
 
     # Elections
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The bare replica, which also tells its inner state when somebody listens (KEELSON_TRACE)."""
+"""Like bare.py, but also prints its internal state if KEELSON_TRACE is set."""
 import json, os, socket, sys
 
 port, me, others = int(sys.argv[1]), sys.argv[2], sys.argv[3:]

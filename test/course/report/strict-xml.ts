@@ -43,7 +43,7 @@ export function parseXml(document: string): XmlElement {
 
 function parseAttributes(text: string): Readonly<Record<string, string>> {
   const pairs = [...text.matchAll(/ (?<name>[a-z_]+)="(?<value>[^"]*)"/g)].map(({ groups }) => {
-    assert.ok(!/[\n\t]/.test(groups?.["value"] ?? ""), "a reader would turn these into spaces");
+    assert.ok(!/[\n\t]/.test(groups?.["value"] ?? ""), "attributes must escape newlines and tabs");
     return [groups?.["name"] ?? "", unescapeXml(groups?.["value"] ?? "")] as const;
   });
   assert.equal(new Set(pairs.map(([name]) => name)).size, pairs.length, "no attribute twice");

@@ -80,7 +80,7 @@ export class Cluster {
 
   replica(id: string): CourseReplica {
     const replica = this.#replicas.get(id);
-    assert.ok(replica !== undefined, `${id} lives`);
+    assert.ok(replica !== undefined, `replica ${id} is not running`);
     return replica;
   }
 
@@ -100,7 +100,7 @@ export class Cluster {
   runUntil(condition: () => boolean, ms = 10_000): void {
     const until = this.now + ms;
     while (!condition()) {
-      assert.ok(this.now < until, "it should have happened by now");
+      assert.ok(this.now < until, "timed out waiting for the condition");
       this.run(courseSettings.raft.tickMs);
     }
   }
@@ -173,7 +173,7 @@ export class Cluster {
     const parsed = parseDatagram(text, { from, replicas: this.ids.length });
     if (parsed.kind === "answer") {
       const { dst: client, type, MID, leader, value } = parsed.message;
-      assert.notEqual(`${type} ${leader}`, "redirect FFFF", "nobody is bounced to nowhere");
+      assert.notEqual(`${type} ${leader}`, "redirect FFFF", "a redirect must name a leader");
       this.answers.push({ at: this.now, by: from, client, type, MID, leader, ...(value !== undefined && { value }) });
     } else if (parsed.kind === "peer") {
       this.sent.push(message);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
 import { other, started } from "./play.ts";
 
-test("the first request goes to a random living replica, with no leader named", () => {
+test("a course client sends its first request to a random live replica, with an unknown leader", () => {
   const play = started({ requests: 1 });
   const request = play.nextRequest();
   assert.equal(request.leader, "FFFF");
@@ -12,7 +12,7 @@ test("the first request goes to a random living replica, with no leader named", 
   assert.match(request.MID, /^[A-Z0-9]{16}$/);
 });
 
-test("an answer's leader is where the client asks next", () => {
+test("a course client sends its next request to the leader named in the last response", () => {
   const play = started({ requests: 40 });
   const first = play.nextRequest();
   play.answer(first, { type: "ok", leader: "0003" });
@@ -21,7 +21,7 @@ test("an answer's leader is where the client asks next", () => {
   assert.equal(next.dst, "0003");
 });
 
-test("a redirect is retried at once at its leader, with a new MID", () => {
+test("a course client follows a redirect immediately, with a new MID", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   const retry = play.answer(first, { type: "redirect", leader: other(first.dst) });
@@ -32,20 +32,20 @@ test("a redirect is retried at once at its leader, with a new MID", () => {
   assert.equal(play.statistics().putFailures, 0);
 });
 
-test("a redirect to FFFF is retried at a random living replica", () => {
+test("a course client retries at a random live replica after a redirect to FFFF", () => {
   const play = started({ requests: 1 });
   const retry = play.answer(play.nextRequest(), { type: "redirect", leader: "FFFF" });
   assert.ok(retry !== undefined && replicaIds(5).includes(retry.dst));
 });
 
-test("a fail is a failure and is retried", () => {
+test("a course client counts a fail response and retries the request", () => {
   const play = started({ requests: 1 });
   const retry = play.answer(play.nextRequest(), { type: "fail" });
   assert.ok(retry !== undefined);
   assert.equal(play.statistics().putFailures, 1);
 });
 
-test("an answer to a redirected MID is incorrect", () => {
+test("a course client counts a response to an already redirected MID as incorrect", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   play.answer(first, { type: "redirect" });
@@ -53,7 +53,7 @@ test("an answer to a redirected MID is incorrect", () => {
   assert.equal(play.statistics().incorrect, 1);
 });
 
-test("a second answer to a completed MID is a duplicate, not incorrect", () => {
+test("a course client counts a second response to a completed MID as a duplicate", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   play.answer(first, { type: "ok" });
@@ -63,7 +63,7 @@ test("a second answer to a completed MID is a duplicate, not incorrect", () => {
   assert.equal(play.statistics().hopLatency.count, 1);
 });
 
-test("any replica may answer", () => {
+test("a course client accepts a response from any replica", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   play.answer(first, { type: "ok", src: other(first.dst) });
@@ -71,13 +71,13 @@ test("any replica may answer", () => {
   assert.equal(play.statistics().incorrect, 0);
 });
 
-test("an answer to a MID that no client used is incorrect", () => {
+test("a response with an unknown MID counts as incorrect", () => {
   const play = started({ requests: 1 });
   play.answer({ ...play.nextRequest(), MID: "XXXXXXXXXXXXXXXX" }, { type: "ok" });
   assert.equal(play.statistics().incorrect, 1);
 });
 
-test("gets ask only for keys that the same client knows to be stored", () => {
+test("a course client reads only keys for which it has an acknowledged put", () => {
   const play = started({ requests: 200, mix: 0.5 });
   const stored = new Map<string, string>();
   for (let count = 0; count < 200; count++) {
@@ -91,7 +91,7 @@ test("gets ask only for keys that the same client knows to be stored", () => {
   assert.ok(play.statistics().getsNotGenerated > 0);
 });
 
-test("a get that cannot be made becomes a put", () => {
+test("a course client replaces a get with a put if it has no key to read", () => {
   const play = started({ requests: 1, mix: 1 });
   assert.equal(play.nextRequest().type, "put");
   assert.equal(play.statistics().getsNotGenerated, 1);
@@ -99,7 +99,7 @@ test("a get that cannot be made becomes a put", () => {
   assert.equal(play.statistics().gets, 0);
 });
 
-test("latency is measured by hop and from end to end", () => {
+test("course clients measure both per-hop and end-to-end latency", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   play.now += 10;

@@ -4,14 +4,14 @@ import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
 import { event, Play, started } from "./play.ts";
 
-test("a replica that ends by itself has died", () => {
+test("an unexpected replica exit counts as a crash", () => {
   const play = started({});
   play.world.exited("0001", "exit status 1", play.now);
   assert.equal(play.statistics().died, 1);
   assert.ok(play.codes().includes("died"));
 });
 
-test("the exit of a killed replica is no death", () => {
+test("the exit of a replica that the runner killed does not count as a crash", () => {
   const play = started({ events: [event("kill", 1, { replica: "0001" })] });
   play.until(1.5);
   play.world.exited("0001", "SIGTERM", play.now);
@@ -35,7 +35,7 @@ test("the run ends at start_wait + lifetime + end_wait", () => {
   assert.ok(play.finished);
 });
 
-test("a run that ends before clients begin to ask blames no replica for a missing hello", () => {
+test("a run that ends before the clients start reports no missing hello", () => {
   const play = new Play({});
   for (const id of replicaIds(5).slice(1)) play.world.exited(id, "SIGSEGV", play.now);
   play.world.exited("0000", "SIGSEGV", play.now);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
 import { event, type Play, started } from "./play.ts";
 
-test("kill_leader kills the replica that the last message named, and none when that is FFFF", () => {
+test("kill_leader kills the most recently named leader, or no replica if the leader is unknown", () => {
   const play = started({ events: [event("kill_leader", 1), event("kill_leader", 2)] });
   play.send("0000", "0001", { leader: "0002" });
   play.until(1.5);
@@ -23,7 +23,7 @@ test("kill_non_leader never kills the leader", () => {
   assert.deepEqual(play.killed.toSorted(), ["0000", "0001", "0003", "0004"]);
 });
 
-test("the dead receive nothing, are not heard, and are asked nothing", () => {
+test("a killed replica exchanges no messages and receives no client requests", () => {
   const play = started({ requests: 100, events: [event("kill", 0, { replica: "0002" })] });
   play.until(0);
   assert.deepEqual(play.send("0000", "FFFF"), ["0001", "0003", "0004"]);
@@ -32,7 +32,7 @@ test("the dead receive nothing, are not heard, and are asked nothing", () => {
   for (let count = 0; count < 99; count++) assert.notEqual(play.nextRequest().dst, "0002");
 });
 
-test("part_easy keeps the leader in the majority; both sides keep talking among themselves", () => {
+test("part_easy keeps the leader in the majority, and delivers messages within each side", () => {
   for (const leader of replicaIds(5)) {
     const play = started({ events: [event("part_easy", 1)] });
     play.send(leader, "0000", { leader });
@@ -44,7 +44,7 @@ test("part_easy keeps the leader in the majority; both sides keep talking among 
   }
 });
 
-test("during a partition only the majority's messages tell the simulator the leader", () => {
+test("during a partition, the simulator identifies the leader only from the majority's messages", () => {
   const play = started({ events: [event("part_easy", 1), event("kill_leader", 2)] });
   play.send("0001", "0000", { leader: "0001" });
   play.until(1.5);
@@ -55,7 +55,7 @@ test("during a partition only the majority's messages tell the simulator the lea
   assert.deepEqual(play.killed, ["0001"]);
 });
 
-test("part_hard makes simulator and clients forget the leader; part_end heals", () => {
+test("part_hard resets the known leader, and part_end heals the partition", () => {
   const play = started({
     requests: 1,
     events: [event("part_hard", 1), event("kill_leader", 2), event("part_end", 3)],
@@ -67,21 +67,21 @@ test("part_hard makes simulator and clients forget the leader; part_end heals", 
   assert.equal(play.send("0001", "FFFF").length, 4);
 });
 
-test("a one-way cut loses one direction only", () => {
+test("part_oneway drops messages in only one direction", () => {
   const play = started({ events: [event("part_oneway", 1, { from: "0000", to: ["0001", "0002"] })] });
   play.until(1.5);
   assert.deepEqual(play.send("0000", "FFFF"), ["0003", "0004"]);
   assert.deepEqual(play.send("0001", "FFFF"), ["0000", "0002", "0003", "0004"]);
 });
 
-test("a one-way cut to the others isolates whom it names from being heard", () => {
+test("part_oneway to 'others' drops messages from the listed replicas to all remaining replicas", () => {
   const play = started({ events: [event("part_oneway", 1, { from: ["0000", "0001"], to: "others" })] });
   play.until(1.5);
   assert.deepEqual(play.send("0000", "FFFF"), ["0001"]);
   assert.deepEqual(play.send("0004", "0000"), ["0000"]);
 });
 
-test("a restarted replica is spoken to once it has said hello again", () => {
+test("messages to a restarted replica are queued until it sends hello again", () => {
   const play = started({ events: [event("kill", 1, { replica: "0002" }), event("restart", 2)] });
   play.until(2.5);
   assert.deepEqual(play.restarted, ["0002"]);
@@ -90,7 +90,7 @@ test("a restarted replica is spoken to once it has said hello again", () => {
   assert.deepEqual(play.packetsTo("0002"), ["packet"]);
 });
 
-test("the request that is due at the moment of a kill is lost with the leader", () => {
+test("a request that is scheduled at the same time as kill_leader is lost", () => {
   const play = started({ requests: 300, events: [event("kill_leader", 8)] });
   for (let count = 0; count < 80; count++) play.answer(play.nextRequest(), { type: "ok", leader: "0002" });
   const last = play.nextRequest();
@@ -101,7 +101,7 @@ test("the request that is due at the moment of a kill is lost with the leader", 
   assert.ok(play.statistics().unansweredPuts >= 1);
 });
 
-test("what falls due in a quiet moment happens together, at most 100 ms late; a datagram brings it forward", () => {
+test("scheduled requests are sent in 100 ms batches while idle, or as soon as a datagram arrives", () => {
   const invocations = (play: Play) => play.world.outcome().operations.map(({ invokedAt }) => Math.round(invokedAt));
   const quiet = started({ requests: 500 });
   quiet.until(0.25);

@@ -6,7 +6,7 @@ import { event, Play } from "./play.ts";
 
 const LATE = "0003";
 
-test("a replica that is sent a message before its hello counts as died, and the message is lost", () => {
+test("a message sent before the receiver's hello is dropped, and the receiver counts as crashed", () => {
   const play = withoutHelloOf([LATE]);
   assert.deepEqual(play.send("0000", "FFFF"), ["0001", "0002", "0004"]);
   assert.equal(play.statistics().died, 1);
@@ -15,7 +15,7 @@ test("a replica that is sent a message before its hello counts as died, and the 
   assert.deepEqual(play.packetsTo(LATE), []);
 });
 
-test("after its hello it takes part again, but clients and events pass it over", () => {
+test("a replica marked dead for a late hello exchanges peer messages, but clients and events skip it", () => {
   const play = withoutHelloOf([LATE], { requests: 300, events: [event("kill_leader", 1)] });
   play.send("0000", LATE);
   play.hello(LATE);
@@ -27,13 +27,13 @@ test("after its hello it takes part again, but clients and events pass it over",
   assert.equal(play.statistics().died, 1);
 });
 
-test("a message that is lost on its way does no harm", () => {
+test("a message that the network drops before the receiver's hello does not count as a crash", () => {
   const play = withoutHelloOf([LATE], { drops: 1 });
   play.send("0000", LATE);
   assert.equal(play.statistics().died, 0);
 });
 
-test("a client's request before the hello is lost, too, and not repeated", () => {
+test("a client request sent before the replica's hello is dropped and not retried", () => {
   const play = withoutHelloOf([LATE], { requests: 300 });
   play.until(30);
   assert.deepEqual(play.accused("message-before-hello"), [LATE]);
@@ -41,7 +41,7 @@ test("a client's request before the hello is lost, too, and not repeated", () =>
   assert.equal(play.statistics().unansweredPuts, 300);
 });
 
-test("a hello after clients have started is only late when nothing was sent to the replica before", () => {
+test("a late hello causes only a warning if nothing was sent to the replica before it", () => {
   const play = withoutHelloOf([LATE]);
   play.until(1);
   play.hello(LATE);
@@ -58,7 +58,7 @@ test("when no replica says hello the run ends as soon as clients have tried them
   assert.ok(play.codes().includes("no-replica-left"));
 });
 
-test("a replica that never says hello is named, once the run ends", () => {
+test("a replica that never sends hello is reported at the end of the run", () => {
   const play = withoutHelloOf([LATE]);
   play.until(31.9);
   assert.deepEqual(play.codes(), []);
@@ -77,7 +77,7 @@ test("lenient mode holds messages until the hello, and warns", () => {
   assert.deepEqual(play.packetsTo(LATE), ["packet"]);
 });
 
-test("lenient mode runs to its end when no replica says hello", () => {
+test("in lenient mode, the run lasts its full duration even if no replica sends hello", () => {
   const play = withoutHelloOf(replicaIds(5), { requests: 30 }, { strict: false });
   play.until(31.9);
   assert.ok(!play.finished);

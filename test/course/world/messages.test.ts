@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { started } from "./play.ts";
 
-test("a broadcast is n - 1 messages", () => {
+test("a broadcast among n replicas counts as n - 1 messages", () => {
   const play = started({});
   const delivered = play.send("0000", "FFFF");
   assert.deepEqual(delivered, ["0001", "0002", "0003", "0004"]);
   assert.equal(play.statistics().totalMessages, 4);
 });
 
-test("lost messages count, and clients' never do", () => {
+test("the message count includes dropped peer messages and excludes client traffic", () => {
   const play = started({ drops: 1, requests: 1 });
   assert.deepEqual(play.send("0000", "FFFF"), []);
   play.answer(play.nextRequest(), { type: "ok" });
@@ -21,7 +21,7 @@ test("lost messages count, and clients' never do", () => {
   );
 });
 
-test("more than max_packets end the run", () => {
+test("exceeding max_packets stops the run", () => {
   const play = started({ max_packets: 7 });
   play.send("0000", "FFFF");
   assert.ok(!play.finished);
@@ -30,7 +30,7 @@ test("more than max_packets end the run", () => {
   assert.ok(play.codes().includes("packet-storm"));
 });
 
-test("delays hold deliveries back, in order unless reordering is wanted", () => {
+test("network delay and jitter preserve the message order on a link", () => {
   const play = started({ faults: { delay_ms: 5, jitter_ms: 5 } });
   const sent = Array.from({ length: 20 }, (_, at) => `message ${at}`);
   for (const packet of sent) assert.deepEqual(play.send("0000", "0001", { packet }), []);
@@ -38,7 +38,7 @@ test("delays hold deliveries back, in order unless reordering is wanted", () => 
   assert.deepEqual(play.packetsTo("0001"), sent);
 });
 
-test("reordering and duplication happen at the asked rates", () => {
+test("the course network reorders and duplicates messages when configured", () => {
   const play = started({ faults: { reorder: 0.5, reorder_ms: 20, duplicate: 0.5 } });
   const sent = Array.from({ length: 50 }, (_, at) => `message ${at}`);
   for (const packet of sent) {

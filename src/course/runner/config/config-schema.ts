@@ -46,7 +46,7 @@ const benchmarks = z.strictObject(
     duplicates: thresholds.optional(),
     median_latency: thresholds.optional(),
   },
-  { error: "must be an object of total_msgs, failures, duplicates and median_latency" },
+  { error: "must be an object whose keys are among total_msgs, failures, duplicates and median_latency" },
 );
 
 const tests = z.strictObject(

@@ -6,7 +6,7 @@ import { type CourseConfig, parseConfig } from "./config.ts";
 
 const MINIMAL = { lifetime: 30, replicas: 5, requests: 100, tests: { benchmarks: {} } };
 
-test("settings that are left out have the course's defaults", () => {
+test("parseConfig uses the course's defaults for omitted settings", () => {
   const config = configOf({});
   assert.equal(config.name, "my-test");
   assert.equal(config.startWaitMs, 5000);
@@ -18,7 +18,7 @@ test("settings that are left out have the course's defaults", () => {
   assert.equal(config.tests.maximumGetFailFraction, 0.5);
 });
 
-test("events are sorted by time, and their times count from the end of start_wait", () => {
+test("parseConfig sorts events and offsets their times by start_wait", () => {
   const config = configOf({
     start_wait: 1,
     events: [
@@ -32,7 +32,7 @@ test("events are sorted by time, and their times count from the end of start_wai
   ]);
 });
 
-test("every kind of event and fault can be set", () => {
+test("parseConfig accepts kill, restart, pause and one-way partition events, and link faults", () => {
   const events = [
     { type: "kill", time: 1, replica: "0002" },
     { type: "restart", time: 2 },
@@ -52,18 +52,18 @@ test("every kind of event and fault can be set", () => {
 for (const [name, settings, problem] of [
   ["an unknown setting", { speed: 3 }, "my-test.json: speed is not a setting here; remove it"],
   [
-    "a test's setting at the top",
+    "a tests setting at the top level",
     { maximum_get_fail_fraction: 1 },
     'my-test.json: maximum_get_fail_fraction is not a setting here; it belongs in "tests"',
   ],
   [
-    "a metric at the top",
+    "a metric at the top level",
     { failures: [1, 2, 3] },
     'my-test.json: failures is not a setting here; it belongs in "tests.benchmarks"',
   ],
-  ["a fault at the top", { delay_ms: 3 }, 'my-test.json: delay_ms is not a setting here; it belongs in "faults"'],
+  ["a fault at the top level", { delay_ms: 3 }, 'my-test.json: delay_ms is not a setting here; it belongs in "faults"'],
   [
-    "a top setting in tests",
+    "a top-level setting in tests",
     { tests: { benchmarks: {}, drops: 0.1 } },
     "my-test.json: tests.drops is not a setting here; it belongs in the top level",
   ],
@@ -85,42 +85,42 @@ for (const [name, settings, problem] of [
     "my-test.json: requests is missing; it must be a whole number from 0 to 100000",
   ],
   [
-    "thresholds that are too few",
+    "too few thresholds",
     { tests: { benchmarks: { failures: [1] } } },
     "my-test.json: tests.benchmarks.failures is [1]; it must be a list of three numbers: bonus, full, partial",
   ],
   [
     "an event for a replica that does not exist",
     { events: [{ type: "kill", time: 1, replica: "0007" }] },
-    'my-test.json: events[0] names replica "0007", but there are only 5 replicas, from "0000"',
+    'my-test.json: events[0] names replica "0007", but there are only 5 replicas, starting at "0000"',
   ],
   [
-    "an event after the end",
+    "an event after the end of the run",
     { events: [{ type: "part_end", time: 33 }] },
     "my-test.json: events[0].time is 33; the run ends at 32 (lifetime + end_wait)",
   ],
 ] as const) {
-  test(`an error names its place: ${name}`, () => {
+  test(`parseConfig reports the field path for ${name}`, () => {
     const result = parseConfig(JSON.stringify({ ...MINIMAL, ...settings }), { file: "my-test.json" });
     assert.ok(!result.ok);
     assert.deepEqual(result.problems, [problem]);
   });
 }
 
-test("an unknown type of event lists the known ones", () => {
+test("parseConfig lists the valid event types for an unknown type", () => {
   const text = JSON.stringify({ ...MINIMAL, events: [{ type: "part_soft", time: 1 }] });
   const result = parseConfig(text, { file: "a.json" });
   assert.ok(!result.ok);
   assert.match(result.problems.join("\n"), /^a\.json: events\[0\]\.type is "part_soft"; .*kill_leader.*part_oneway/);
 });
 
-test("text that is not JSON is an error with its place", () => {
+test("parseConfig reports the line and column of a JSON syntax error", () => {
   const result = parseConfig('{"lifetime": 30,}', { file: "a.json" });
   assert.ok(!result.ok);
   assert.match(result.problems[0] ?? "", /^a\.json: not JSON: .*at line 1, column 17/);
 });
 
-test("what an editor or an accident leaves in a file neither harms nor steers the terminal", () => {
+test("parseConfig accepts a BOM, and reports escape codes and deep nesting with printable errors", () => {
   const text = JSON.stringify(MINIMAL);
   assert.ok(parseConfig(`\ufeff${text}`, { file: "a.json" }).ok);
   for (const bad of ["\u001b[2J", `${"[".repeat(5000)}${"]".repeat(5000)}`]) {
@@ -130,7 +130,7 @@ test("what an editor or an accident leaves in a file neither harms nor steers th
   }
 });
 
-test("of very many problems the first are shown, and the others counted", () => {
+test("parseConfig lists the first 20 errors and counts the rest", () => {
   const events = Array.from({ length: 5000 }, () => ({ type: "part_soft", time: 1 }));
   const result = parseConfig(JSON.stringify({ ...MINIMAL, events }), { file: "a.json" });
   assert.ok(!result.ok);
@@ -138,14 +138,14 @@ test("of very many problems the first are shown, and the others counted", () => 
   assert.equal(result.problems.at(-1), "a.json: and 4980 more problems");
 });
 
-test("the course's misplaced maximum_get_generation_fail_fraction is a warning without effect", () => {
+test("parseConfig ignores a top-level maximum_get_generation_fail_fraction with a warning", () => {
   const text = JSON.stringify({ ...MINIMAL, maximum_get_generation_fail_fraction: 0.9 });
   const result = parseConfig(text, { file: "advanced-3.json" });
   assert.ok(result.ok);
   assert.equal(result.config.tests.maximumGetGenerationFailFraction, 0.1);
   assert.match(
     result.warnings.join("\n"),
-    /^advanced-3\.json: maximum_get_generation_fail_fraction stands at the top level/,
+    /^advanced-3\.json: maximum_get_generation_fail_fraction is at the top level/,
   );
 });
 
@@ -160,7 +160,7 @@ test("all 17 configs of the course are valid, without warnings", () => {
   }
 });
 
-test("the message floor is half a message for each put and replica", () => {
+test("the minimum message count is half the number of puts times the number of replicas", () => {
   const floors = [
     [500, 0.8, 250],
     [500, 0.2, 1000],

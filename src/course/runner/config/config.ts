@@ -109,8 +109,8 @@ function setAsideKnownMisplacement(value: unknown, file: string): { value: unkno
   if (typeof value !== "object" || value === null || !(MISPLACED in value)) return { value, warnings: [] };
   const { [MISPLACED]: _, ...cleaned } = value;
   const warning =
-    `${file}: ${MISPLACED} stands at the top level, where it has no effect (as in the original simulator, which uses 0.1); ` +
-    `move it into "tests" if it is meant`;
+    `${file}: ${MISPLACED} is at the top level, where it has no effect (as in the original simulator, which uses 0.1); ` +
+    `move it into "tests" to apply it`;
   return { value: cleaned, warnings: [warning] };
 }
 
@@ -148,7 +148,7 @@ function checkEvents(file: ConfigFile, name: string): string[] {
     const place = `${name}: events[${index}]`;
     const problems = namedReplicas(event)
       .filter((id) => !isReplicaId(id, file.replicas))
-      .map((id) => `${place} names replica "${id}", but there are only ${file.replicas} replicas, from "0000"`);
+      .map((id) => `${place} names replica "${id}", but there are only ${file.replicas} replicas, starting at "0000"`);
     if (event.time > latest) {
       problems.push(`${place}.time is ${event.time}; the run ends at ${latest} (lifetime + end_wait)`);
     }

@@ -9,12 +9,12 @@ import { makeSchedule, type ScheduledRequest } from "./schedule.ts";
 const config = configOf({ requests: 300, mix: 0.2, events: [{ type: "part_hard", time: 5 }] });
 const NO_FAULTS = { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 };
 
-test("equal seeds give equal schedules, others differ", () => {
+test("makeSchedule is deterministic, and differs between seeds", () => {
   assert.deepEqual(makeSchedule(config, "5"), makeSchedule(config, "5"));
   assert.notDeepEqual(makeSchedule(config, "5"), makeSchedule(config, "6"));
 });
 
-test("requests are spread evenly over the lifetime from start_wait on", () => {
+test("makeSchedule spreads requests evenly over the lifetime, starting at start_wait", () => {
   const { requests } = makeSchedule(config, "1");
   assert.equal(requests.length, 300);
   requests.forEach(({ atMs }, at) => {
@@ -22,7 +22,7 @@ test("requests are spread evenly over the lifetime from start_wait on", () => {
   });
 });
 
-test("keys and values have the course's forms, and keys belong to one client", () => {
+test("scheduled keys and values use the course's format, and each key belongs to one client", () => {
   const owners = new Map<string, string>();
   for (const { client, operation } of makeSchedule(config, "1").requests) {
     if (operation.type === "get") continue;
@@ -35,7 +35,7 @@ test("keys and values have the course's forms, and keys belong to one client", (
   assert.ok(owners.size < puts, "some puts overwrite");
 });
 
-test("every seed of every config of the course can be passed by a cluster that recovers from each event in 3 s", () => {
+test("the schedules of all course configs are passable by a cluster that recovers from faults in 3 s", () => {
   const folder = new URL("../../../../configs/", import.meta.url);
   for (const file of readdirSync(folder)) {
     const parsed = parseConfig(readFileSync(new URL(file, folder), "utf8"), { file });
@@ -50,16 +50,16 @@ test("every seed of every config of the course can be passed by a cluster that r
   }
 });
 
-test("a config that starves its gets with any seed still gets a schedule", () => {
+test("makeSchedule returns a schedule even if no seed gives its gets a key to read", () => {
   assert.equal(makeSchedule(configOf({ requests: 3, mix: 1 }), "1").requests.length, 3);
 });
 
-test("shared keys are as many as asked for", () => {
+test("a schedule uses as many keys as shared_keys specifies", () => {
   const { requests } = makeSchedule(configOf({ requests: 300, mix: 0, shared_keys: 3 }), "1");
   assert.equal(new Set(requests.map(({ operation }) => (operation.type === "put" ? operation.key : ""))).size, 3);
 });
 
-test("the faults of a link's n-th message depend on the seed and the link alone, however links interleave", () => {
+test("FaultInjector's faults on one link are independent of traffic on other links", () => {
   const link = fc.constantFrom("0000/0001", "0001/0000", "0000/0002");
   fc.assert(
     fc.property(fc.string(), fc.array(link, { maxLength: 60 }), (seed, order) => {
@@ -78,7 +78,7 @@ test("the faults of a link's n-th message depend on the seed and the link alone,
   );
 });
 
-test("losses come at about the asked rate, and not at all at rate 0", () => {
+test("FaultInjector drops messages at about the configured rate, and none at rate 0", () => {
   const lossesOf = (drops: number) => {
     const fates = new FaultInjector({ seed: "1", drops, faults: NO_FAULTS });
     return Array.from({ length: 10_000 }, () => fates.next({ from: "0000", to: "0001" })).filter(({ lost }) => lost);

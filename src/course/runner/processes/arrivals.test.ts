@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Arrivals } from "./arrivals.ts";
 
-test("one datagram of each replica is taken in turn, whichever socket was read first", () => {
+test("Arrivals returns datagrams round-robin by replica, regardless of socket read order", () => {
   const arrivals = new Arrivals<string>();
   assert.ok(arrivals.isEmpty);
   for (const [from, datagram] of [

@@ -17,7 +17,7 @@ function pipes(stdin: Writable) {
   return { channel, stdout, lines, failures };
 }
 
-test("a datagram that the socket refuses is reported", async (t) => {
+test("UdpChannel reports a failure to send an oversized datagram", async (t) => {
   const { promise, resolve } = Promise.withResolvers<string>();
   const channel = await UdpChannel.open([], {
     datagram() {},
@@ -29,7 +29,7 @@ test("a datagram that the socket refuses is reported", async (t) => {
   assert.match(await promise, /^70000 .*EMSGSIZE/);
 });
 
-test("pipes carry a message per line, wherever the chunks end", async () => {
+test("PipeChannel delivers one message per line across chunk boundaries", async () => {
   const stdin = new PassThrough();
   const { channel, stdout, lines } = pipes(stdin);
   channel.send("second");
@@ -39,7 +39,7 @@ test("pipes carry a message per line, wherever the chunks end", async () => {
   assert.deepEqual(lines, ["one", "twö", ""]);
 });
 
-test("input waits for a process that doesn't read, up to a limit", () => {
+test("PipeChannel buffers unread input up to a limit, and then reports a send failure", () => {
   const { channel, failures } = pipes(new Writable({ write() {} }));
   channel.send(Buffer.alloc(PIPE_BYTES_MAX));
   assert.deepEqual(failures, []);

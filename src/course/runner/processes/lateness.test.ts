@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { StallAnnotator, watchLateness } from "./lateness.ts";
 
-test("a time without the processor counts as starved, and a time of computing only as late", () => {
+test("watchLateness distinguishes CPU starvation from time spent computing", () => {
   const delays: { starvedMs: number; computedMs: number }[] = [];
   const stop = watchLateness((lateMs, starvedMs) => delays.push({ starvedMs, computedMs: lateMs - starvedMs }));
   const start = process.cpuUsage();
@@ -16,7 +16,7 @@ test("a time without the processor counts as starved, and a time of computing on
   );
 });
 
-test("short stalls are summed up once per second, and a long one is annotated immediately", () => {
+test("StallAnnotator aggregates short stalls per second, and records a long stall immediately", () => {
   const annotated: unknown[] = [];
   const stalls = new StallAnnotator(({ at, lateness }) => annotated.push({ at, ...lateness }));
   for (let at = 20; at <= 1020; at += 20) stalls.add({ at, starvedMs: 5 });

@@ -42,7 +42,7 @@ export class PipeChannel implements Channel {
     if (stdin?.writable !== true) return;
     const bytes = typeof message === "string" ? Buffer.from(message) : message;
     if (stdin.writableLength > PIPE_BYTES_MAX)
-      return this.#listener.sendFailed(new Error(`${stdin.writableLength} earlier bytes are unread`), bytes.length);
+      return this.#listener.sendFailed(new Error(`stdin has ${stdin.writableLength} unread bytes`), bytes.length);
     stdin.write(Buffer.concat([bytes, Buffer.of(NEWLINE)]));
   }
 

@@ -291,7 +291,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   #remarkFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
     if (!this.world.fleet.isRunning(replica)) return;
-    const text = `missed a message of ${bytes} bytes that the runner could not send (${error.message}); that is the runner's fault`;
+    const text = `missed a message of ${bytes} bytes that the runner could not send (${error.message}); ` +
+      "this is not a bug in your replica";
     this.world.remark({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
   }
 
@@ -299,8 +300,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   #remarkEmptyState(replica: CourseAddress): void {
     if (readdirSync(this.#stateDirectory(replica)).length > 0) return;
     const text =
-      "was restarted with an empty KEELSON_STATE_DIR: unless it keeps its term, vote and log elsewhere, it votes again in a term " +
-      "and lacks what it acknowledged (Figure 2)";
+      "was restarted with an empty KEELSON_STATE_DIR: unless it persists its term, vote and log elsewhere, " +
+      "it can vote twice in a term and lose acknowledged entries (Figure 2)";
     this.world.remark({ severity: "warning", code: "empty-state", replica, at: this.now(), text });
   }
 
@@ -319,7 +320,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";
       this.world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
     } else if (tookMs > SLOW_TERMINATION_MS) {
-      const text = `took ${Math.round(tookMs)} ms to end after SIGTERM; the original simulator stands still meanwhile`;
+      const text = `took ${Math.round(tookMs)} ms to exit after SIGTERM; the original simulator would block meanwhile`;
       this.world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
     }
   }
@@ -331,7 +332,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       const toReplica = replicaPort === undefined ? 0 : (losses.get(replicaPort) ?? 0);
       if (fromReplica + toReplica === 0) continue;
       this.world.counts.blockedMessages += fromReplica + toReplica;
-      const text = `full sockets lost ${toReplica} datagrams to it and ${fromReplica} from it`;
+      const text = `lost ${toReplica} incoming and ${fromReplica} outgoing datagrams because socket buffers were full`;
       this.world.remark({ severity: "warning", code: "datagrams-lost", replica, at, text });
     }
   }

@@ -15,7 +15,7 @@ import { temporaryDirectory } from "../../../../test/support/temporary-directory
 import { ProjectCopy } from "./project-copy.ts";
 import { claimRunDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
 
-test("replicas write into the copy, and only what they wrote remains of it", async () => {
+test("ProjectCopy isolates the replicas' writes, and keeps only new or modified files on removal", async () => {
   const { project, directory, copy } = projectWith(["kv.py", "lib/a.py", "data/log.json"]);
   utimesSync(path.join(project, "kv.py"), 1000, 1000);
   await copy.make();
@@ -29,7 +29,7 @@ test("replicas write into the copy, and only what they wrote remains of it", asy
   assert.equal(readFileSync(path.join(project, "data/log.json"), "utf8"), "data/log.json");
 });
 
-test("the simulator and files of other runs are left out; dependencies, hidden and large files are linked", async () => {
+test("ProjectCopy skips the simulator and old run files, and links dependencies, hidden and large files", async () => {
   const leftOut = [
     "run",
     "0001",
@@ -50,7 +50,7 @@ test("the simulator and files of other runs are left out; dependencies, hidden a
   assert.deepEqual(entriesOf(path.join(project, "node_modules")), ["a"]);
 });
 
-test("the next run in a directory finds no file of earlier replicas, and the user's files are kept", () => {
+test("claimRunDirectory deletes files left by earlier replicas, and keeps the user's files", () => {
   const { directory } = projectWith([]);
   for (const name of ["notes.txt", "store.json"]) writeFileSync(path.join(directory, name), "");
   noteLeftovers(directory, { names: readdirSync(directory), before: ["notes.txt"] });

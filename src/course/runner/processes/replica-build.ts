@@ -53,5 +53,5 @@ function build(
 ): ReplicaCommandResult {
   const { status } = spawnSync(program, ["build", ...args], { stdio: ["ignore", process.stderr, process.stderr] });
   if (status === 0) return { ok: true, command: built };
-  return { ok: false, problem: `${path.basename(program)} build failed; its messages are above` };
+  return { ok: false, problem: `${path.basename(program)} build failed; see the compiler output above` };
 }

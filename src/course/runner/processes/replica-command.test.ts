@@ -49,7 +49,7 @@ for (const [text, args, copy] of [
   ["./bare.sh", [], true],
   ["sh bare.sh", ["@/bare.sh"], true],
 ] as const) {
-  test(`${text} runs ${copy ? "in a copy of the project" : "with absolute paths"}`, () => {
+  test(`the replica command ${text} runs ${copy ? "in a copy of the project" : "with absolute paths"}`, () => {
     const result = resolveReplica(text);
     assert.ok(result.ok, JSON.stringify(result));
     assert.deepEqual(
@@ -69,7 +69,7 @@ for (const [text, problem] of [
   ["python3 no.py", /^there is no file "no\.py"$/],
   ["java -cp build:jars/* Replica", /^nothing on the class path "build:jars\/\*" exists/],
 ] as const) {
-  test(`${text} is refused`, () => {
+  test(`resolveReplica rejects ${text}`, () => {
     const result = resolveReplica(text);
     assert.match(result.ok ? "accepted" : result.problem, problem);
   });

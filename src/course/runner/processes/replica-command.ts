@@ -38,7 +38,7 @@ export function resolveReplica(text: string): ReplicaCommandResult {
   const [name = "", ...args] = commandWords(text);
   if (name === "") return problem("the replica's command is empty");
   const program = name.includes("/") ? name : onPath(name);
-  if (program === undefined) return problem(`"${name}" is neither a file here nor a program on the PATH`);
+  if (program === undefined) return problem(`"${name}" is neither a file in this directory nor a program on the PATH`);
   const fault = programProblem(program) ?? argumentProblem(name, args);
   if (fault !== undefined) return problem(fault);
   const project = needsProject(name, args) ? process.cwd() : undefined;
@@ -78,7 +78,7 @@ function wordsOf(text: string): string[] {
 
 function programProblem(program: string): string | undefined {
   if (!existsSync(program)) return `there is no file "${program}"`;
-  if (statSync(program).isDirectory()) return `"${program}" is a directory; give the replica's program`;
+  if (statSync(program).isDirectory()) return `"${program}" is a directory; specify the replica's executable`;
   if (isExecutable(program)) return scriptProblem(program);
   return `"${program}" is not executable; run chmod +x on it, or name its interpreter: --replica "python3 ${program}"`;
 }

@@ -58,7 +58,7 @@ export function noteLeftovers(
 export function claimRunDirectory(directory: string): void {
   const holder = livingHolder(directory);
   if (holder !== undefined) {
-    throw new RunDirectoryError(`${directory} is in use by a run of process ${holder}; name another with --out`);
+    throw new RunDirectoryError(`${directory} is in use by another run (PID ${holder}); use a different --out`);
   }
   inDirectory(() => {
     mkdirSync(directory, { recursive: true });

@@ -8,7 +8,7 @@ import { RunRecorder } from "./run-recorder.ts";
 
 const replica = "0000";
 
-test("the trace has a replica's first errors and those before its crash, and no other output", () => {
+test("RunRecorder traces only the first stderr lines and the last ones before a crash", () => {
   const events = record((recorder) => {
     recorder.output({ replica, stream: "stdout", text: "hello\n", at: 1 });
     for (let line = 1; line <= 1000; line++)
@@ -21,7 +21,7 @@ test("the trace has a replica's first errors and those before its crash, and no 
   assert.ok(!texts.includes("hello"));
 });
 
-test("a long message keeps its short fields, nested ones too", () => {
+test("RunRecorder keeps only the short scalar fields of a large message, including nested ones", () => {
   const body = { term: 3, entries: [1], data: { commit: 2, log: [1], blob: "x".repeat(3000) } };
   const [, sent] = record((recorder) =>
     recorder.message({ type: "send", at: 1, id: 1, from: replica, to: "0001", message: "append", bytes: 3100, body }),
@@ -29,7 +29,7 @@ test("a long message keeps its short fields, nested ones too", () => {
   assert.deepEqual(sent?.type === "send" && sent.body, { term: 3, data: { commit: 2 } });
 });
 
-test("what a replica prints during the probes is not in the trace", () => {
+test("RunRecorder does not trace replica output during the post-run probes", () => {
   const events = record((recorder) => {
     recorder.beginProbes();
     recorder.output({ replica, stream: "stderr", text: 'KeyError\n{"keelson": "state", "term": 9}\n', at: 1 });

@@ -156,7 +156,7 @@ export class RunRecorder {
         at,
         replica,
         topic: "trace",
-        text: `not understood: ${line.reason}`,
+        text: `ignored an invalid line: ${line.reason}`,
         detail: text,
       });
       return false;

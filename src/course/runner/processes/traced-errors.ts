@@ -16,7 +16,7 @@ export class TracedErrors {
     if (++this.#lines <= FIRST_LINES) return [line];
     if (this.#last.push(line) > LAST_LINES) this.#last.shift();
     if (this.#lines > FIRST_LINES + 1) return [];
-    const text = `the trace omits its stderr after ${FIRST_LINES} lines, except the last ${LAST_LINES} before a crash`;
+    const text = `the trace omits stderr after ${FIRST_LINES} lines, except the last ${LAST_LINES} before a crash`;
     return [{ type: "annotation", at: line.at, replica: line.replica, topic: "trace", text }];
   }
 

@@ -103,7 +103,7 @@ function generatedCheck(config: CourseConfig, { statistics, scheduled, keylessGe
   return {
     name: "gets generated",
     passed,
-    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to ask for; allowed ${percent(fraction)}${blame}`,
+    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to read; allowed ${percent(fraction)}${blame}`,
   };
 }
 
@@ -123,10 +123,10 @@ function linearizableCheck({ operations }: WorldOutcome): Check {
     case "linearizable":
       return { name, passed: true, detail: `${operations.length} operations on ${result.parts} keys` };
     case "unknown":
-      return { name, passed: false, detail: `not decided: ${result.reason}` };
+      return { name, passed: false, detail: `inconclusive: ${result.reason}` };
     case "not-linearizable": {
       const [first] = result.violations;
-      const count = `${result.violations.length} of ${result.parts} keys have no linear order`;
+      const count = `${result.violations.length} of ${result.parts} keys are not linearizable`;
       return { name, passed: false, detail: [count, first?.explanation ?? ""].join("\n") };
     }
   }

@@ -52,9 +52,9 @@ export function answerFault(message: AnswerDatagram, attempt: KnownAttempt | und
   const { MID, type, dst } = message;
   if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;
   const { request, state } = attempt;
-  if (dst !== request.client) return `answered MID "${MID}" to ${dst}, but ${request.client} had asked`;
+  if (dst !== request.client) return `answered MID "${MID}" to ${dst}, but the request came from ${request.client}`;
   if (state === "redirected" || state === "failed") {
-    return `answered MID "${MID}" (${type}) after it had been ${state}: its client has forgotten it and retried with a new one`;
+    return `answered MID "${MID}" (${type}) after it had been ${state}; the client has already retried with a new MID`;
   }
   if (state === "waiting" && type === "ok" && request.type === "get" && message.value === undefined) {
     return `answered the get with MID "${MID}" with ok, but without a "value"`;

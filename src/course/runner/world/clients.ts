@@ -218,7 +218,7 @@ export class Clients<Packet> {
 
   #duplicate(from: CourseAddress, { request }: Attempt, now: number): void {
     this.#parts.counts.duplicates++;
-    const text = `sent a duplicate answer: ${request.answeredBy} had answered that ${request.type} of ${request.client} before`;
+    const text = `sent a duplicate answer: ${request.answeredBy} had already answered this ${request.type} from ${request.client}`;
     this.#parts.verdicts.add({ severity: "warning", code: "duplicate-answer", replica: from, at: now, text });
   }
 

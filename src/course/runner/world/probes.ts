@@ -98,7 +98,7 @@ export class Probes<Packet> implements HostedMachine<Packet> {
     const { fleet } = this.#parts;
     if (this.#pending.size === 0 || !fleet.isRunning(replica)) return;
     fleet.end(replica, "died");
-    this.#annotate(`${replica} exited during the probes, which does not count: ${how}`, now);
+    this.#annotate(`${replica} exited after the run, which does not affect the result: ${how}`, now);
     if (fleet.running().length === 0) this.#giveUp(now);
   }
 

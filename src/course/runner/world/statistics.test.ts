@@ -5,19 +5,19 @@ import { scoreRun } from "../result/scoring.ts";
 import { Counts, summarizeLatencies } from "./statistics.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
-test("the median of an even number of times is the mean of the middle two", () => {
+test("the median of an even number of latencies is the mean of the middle two", () => {
   assert.equal(summarizeLatencies([4, 1, 3, 2]).median, 2.5);
   assert.equal(summarizeLatencies([3, 1, 2]).median, 2);
   assert.equal(summarizeLatencies([]).median, undefined);
 });
 
-test("p99 is the smallest time that 99 % do not exceed", () => {
+test("the p99 latency is the smallest value that 99 % of samples do not exceed", () => {
   const times = Array.from({ length: 200 }, (_, at) => at + 1);
   assert.equal(summarizeLatencies(times).p99, 198);
   assert.equal(summarizeLatencies([7]).p99, 7);
 });
 
-test("a tier is reached below its threshold, not at it", () => {
+test("scoreRun awards a tier only for values strictly below its threshold", () => {
   const tierAt = (count: number) => {
     const counts = new Counts();
     counts.totalMessages = count;
@@ -26,7 +26,7 @@ test("a tier is reached below its threshold, not at it", () => {
   assert.deepEqual([9, 10, 19, 20, 29, 30].map(tierAt), ["bonus", "full", "full", "partial", "partial", "none"]);
 });
 
-test("a first threshold of 0 is never reached, so that full is the best", () => {
+test("scoreRun never awards the bonus tier if its threshold is 0", () => {
   assert.equal(tiersOf(countsOfSomeMessages()).duplicates, "full");
 });
 
@@ -34,7 +34,7 @@ test("a run without messages between replicas earns no tier", () => {
   assert.deepEqual(new Set(Object.values(tiersOf(new Counts()))), new Set(["none"]));
 });
 
-test("failures are fail answers and unanswered requests, redirects are not", () => {
+test("the failures metric counts fail responses and unanswered requests, but not redirects", () => {
   const counts = new Counts();
   counts.getFailures = 1;
   counts.putFailures = 2;
@@ -43,14 +43,14 @@ test("failures are fail answers and unanswered requests, redirects are not", () 
   assert.equal(scoreRun(config(), statistics).find(({ metric }) => metric === "failures")?.value, 10);
 });
 
-test("median latency is the hops', in seconds, and without answers reaches no tier", () => {
+test("median_latency is the per-hop median in seconds, and earns no tier without responses", () => {
   const counts = countsOfSomeMessages();
   assert.equal(tiersOf(counts).median_latency, "none");
   counts.hopLatenciesMs.push(0.3);
   assert.equal(tiersOf(counts).median_latency, "bonus");
 });
 
-test("a timed queue gives what is due by time, and by order of adding at equal times", () => {
+test("TimedQueue returns items by due time, and in insertion order for equal times", () => {
   const queue = new TimedQueue<string>();
   for (const [due, item] of [
     [3, "d"],

@@ -324,7 +324,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     const { maxPackets } = this.config;
     if (this.counts.totalMessages < maxPackets) return;
     const senders = [...this.counts.messagesBySender].map(([id, count]) => `${id} sent ${count}`).join(", ");
-    const text = `packet storm: max_packets = ${maxPackets} messages were reached; the run was stopped (${senders})`;
+    const text = `packet storm: the run was stopped at the limit of max_packets = ${maxPackets} messages (${senders})`;
     this.remark({ severity: "warning", code: "packet-storm", at: now, text });
     this.#finish(now);
   }
@@ -332,7 +332,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   #limitAnswers(now: number): void {
     const limit = this.config.maxPackets * ANSWERS_PER_PACKET_MAX;
     if (++this.#answers <= limit) return;
-    const text = `redirect storm: replicas sent clients more than ${limit} answers; the run was stopped`;
+    const text = `redirect storm: replicas sent clients more than ${limit} responses; the run was stopped`;
     this.remark({ severity: "failure", code: "redirect-storm", at: now, text });
     this.#finish(now);
   }
@@ -359,7 +359,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     if (now < this.config.startWaitMs) return;
     for (const id of this.fleet.running().filter((running) => !this.fleet.wasEverReady(running))) {
       this.#countDeath(id);
-      const text = `never said hello, in ${seconds(now)}; its first message must be a "hello" to its port`;
+      const text = `never said hello within ${seconds(now)}; its first message must be a "hello" to the runner's port`;
       this.remark({ severity: "failure", code: "never-said-hello", replica: id, at: now, text });
     }
   }
