@@ -141,11 +141,11 @@ export function parseMessage(
 
 function parseEnvelope(value: JsonObject): Envelope | string {
   const { src, dst, leader, type } = value;
-  if (!isAddress(src)) return addressFault("src", src);
-  if (!isAddress(dst)) return addressFault("dst", dst);
+  if (!isAddress(src)) return addressError("src", src);
+  if (!isAddress(dst)) return addressError("dst", dst);
   if (dst !== dst.toUpperCase()) return `"dst" is "${dst}"; ids are written in upper case`;
-  if (!isAddress(leader)) return addressFault("leader", leader);
-  if (type === undefined) return fieldFault("type", type, "a string");
+  if (!isAddress(leader)) return addressError("leader", leader);
+  if (type === undefined) return fieldError("type", type, "a string");
   return { src: src.toUpperCase(), dst, leader: leader.toUpperCase(), type: textOf(type) };
 }
 
@@ -158,7 +158,7 @@ function parseAnswer(
   if (type !== "ok" && type !== "fail" && type !== "redirect") {
     return incorrect(`"type" is "${excerpt(type)}": a client understands only ok, fail and redirect`);
   }
-  if (typeof MID !== "string") return incorrect(fieldFault("MID", MID, "the request's string"));
+  if (typeof MID !== "string") return incorrect(fieldError("MID", MID, "the request's string"));
   const message: AnswerDatagram = {
     ...envelope,
     type,
@@ -223,11 +223,11 @@ export function isObject(value: JsonValue): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function addressFault(name: string, value: unknown): string {
-  return fieldFault(name, value, "a string of 4 hex digits");
+function addressError(name: string, value: unknown): string {
+  return fieldError(name, value, "a string of 4 hex digits");
 }
 
-function fieldFault(name: string, value: unknown, expected: string): string {
+function fieldError(name: string, value: unknown, expected: string): string {
   if (value === undefined) return `"${name}" is missing; it must be ${expected}`;
   return `"${name}" is ${excerpt(JSON.stringify(value))}; it must be ${expected}`;
 }

@@ -164,7 +164,7 @@ test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
   const out = path.join(directory, "interrupted");
   const replica = `--replica=${faulty("ignores-sigterm")}`;
   const child = start([config, replica, "--seed=1", `--out=${out}`]);
-  const pids = await untilReplicasTell(path.join(out, "short-1", "run.log"));
+  const pids = await waitForReplicaPids(path.join(out, "short-1", "run.log"));
   child.kill("SIGINT");
   const [, signal] = await once(child, "exit");
   assert.equal(signal, "SIGINT");
@@ -174,7 +174,7 @@ test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
 test("killing the runner with SIGKILL leaves no orphaned replicas", async () => {
   const out = path.join(directory, "killed");
   const child = start([config, `--replica=${faulty("ignores-sigterm")}`, "--seed=1", `--out=${out}`]);
-  const pids = await untilReplicasTell(path.join(out, "short-1", "run.log"));
+  const pids = await waitForReplicaPids(path.join(out, "short-1", "run.log"));
   child.kill("SIGKILL");
   for (const pid of pids) await untilGone(pid);
 });
@@ -209,7 +209,7 @@ async function run(args: readonly string[], cwd?: string): Promise<Outcome> {
 }
 
 /** Waits until three replicas have printed their process ids. */
-function untilReplicasTell(log: string): Promise<number[]> {
+function waitForReplicaPids(log: string): Promise<number[]> {
   return eventually("three replicas have printed their process ids", () => {
     const pids = [...readFileSync(log, "utf8").matchAll(/ out (\d+)$/gm)].map((match) => Number(match[1]));
     return pids.length === 3 && pids;

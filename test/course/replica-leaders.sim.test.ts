@@ -8,7 +8,7 @@ import { elected, minute, successor } from "./virtual/elected.ts";
 const { handOverMs, doubtMs, noticesUnderLoss } = courseSettings;
 
 /** Sends a request to a follower, so that it notices the missing leader and starts an election sooner. */
-function missLeader(cluster: Cluster, id: string): void {
+function triggerElection(cluster: Cluster, id: string): void {
   cluster.get(id, { key: "anything", MID: `${id} misses a leader at ${cluster.now}` });
 }
 
@@ -24,7 +24,7 @@ test("a new leader responds exactly once to a put that the crashed leader replic
   assert.deepEqual(cluster.answersTo("M"), []);
   cluster.kill(leader);
   cluster.isLost = () => false;
-  for (const id of followers) missLeader(cluster, id);
+  for (const id of followers) triggerElection(cluster, id);
   const next = successor(cluster, leader);
   cluster.run(50);
   assert.deepEqual(cluster.answersTo("M"), ["ok"]);
@@ -39,7 +39,7 @@ test("an acknowledged put gets no duplicate response after the leader and anothe
     cluster.run(20);
     assert.deepEqual(cluster.answersTo("M"), ["ok"]);
     cluster.kill(leader);
-    for (const id of followers) missLeader(cluster, id);
+    for (const id of followers) triggerElection(cluster, id);
     const next = successor(cluster, leader);
     cluster.run(20);
     if (followers[victim] !== next) cluster.kill(followers[victim] ?? "");
@@ -91,7 +91,7 @@ test("if a new leader cannot tell whether a put was acknowledged, it delays only
     const witness = cluster.sent.findLast(({ type }) => type === "Answered")?.dst ?? followers[0] ?? "";
     cluster.kill(leader);
     cluster.isLost = ({ src, dst }) => src === witness || dst === witness;
-    for (const id of followers.filter((other) => other !== witness)) missLeader(cluster, id);
+    for (const id of followers.filter((other) => other !== witness)) triggerElection(cluster, id);
     const next = successor(cluster, leader);
     cluster.put(next, { key: "L", value: "2", MID: "new" });
     cluster.runUntil(() => cluster.answersTo("new").length > 0);
@@ -117,7 +117,7 @@ test("a new leader acknowledges an in-doubt put after a timeout, before later pu
   cluster.kill(leader);
   const [gone = "", ...others] = followers;
   cluster.isLost = ({ src, dst }) => src === gone || dst === gone;
-  for (const id of others) missLeader(cluster, id);
+  for (const id of others) triggerElection(cluster, id);
   const next = successor(cluster, leader);
   cluster.put(next, { key: "K", value: "2", MID: "newer" });
   cluster.put(next, { key: "L", value: "1", MID: "other key" });
@@ -139,14 +139,14 @@ test("an in-doubt put is acknowledged after a second leader crash, without dupli
   const gone = followers.find((id) => !hasPut(id)) ?? "";
   cluster.kill(leader);
   cluster.isLost = ({ src, dst }) => src === gone || dst === gone;
-  for (const id of followers.filter((other) => other !== gone)) missLeader(cluster, id);
+  for (const id of followers.filter((other) => other !== gone)) triggerElection(cluster, id);
   const second = successor(cluster, leader);
   cluster.put(second, { key: "L", value: "2", MID: "newer" });
   cluster.run(100);
   assert.deepEqual([cluster.answersTo("held"), cluster.answersTo("newer")], [[], ["ok"]]);
   cluster.kill(second);
   cluster.isLost = () => false;
-  for (const id of followers.filter((other) => other !== second)) missLeader(cluster, id);
+  for (const id of followers.filter((other) => other !== second)) triggerElection(cluster, id);
   successor(cluster, second);
   cluster.run(minute);
   assert.deepEqual([cluster.answersTo("held"), cluster.answersTo("newer")], [["ok"], ["ok"]]);
@@ -165,7 +165,7 @@ test("the leader acknowledges puts even if the round-trip time exceeds its lease
 test("all live replicas learn of the new leader immediately after a failover", () => {
   const { cluster, leader, followers } = elected();
   cluster.kill(leader);
-  missLeader(cluster, followers[0] ?? "");
+  triggerElection(cluster, followers[0] ?? "");
   const next = successor(cluster, leader);
   for (const id of followers) assert.equal(cluster.replica(id).raft.leader, next, id);
 });
@@ -174,7 +174,7 @@ test("a deposed leader redirects a pending put only after its log entry has been
   const { cluster, leader, followers } = elected();
   cluster.isLost = ({ src, dst }) => src === leader || dst === leader;
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
-  missLeader(cluster, followers[0] ?? "");
+  triggerElection(cluster, followers[0] ?? "");
   const next = successor(cluster, leader);
   cluster.run(5_000);
   assert.deepEqual(cluster.answersTo("M"), []);
@@ -193,7 +193,7 @@ test("the next leader acknowledges a deposed leader's put that survived in its l
   };
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
   cluster.isLost = ({ type, src, dst }) => src === leader || dst === leader || (type === "PreVote" && src !== heir);
-  for (const id of followers) missLeader(cluster, id);
+  for (const id of followers) triggerElection(cluster, id);
   cluster.runUntil(() => cluster.leader() === heir, minute);
   cluster.run(1_000);
   cluster.isLost = () => false;
@@ -226,7 +226,7 @@ test("a deposed leader serves no stale reads after a partition or a pause", () =
     cluster.run(1_000);
     if (trouble === "paused") cluster.pause(leader);
     cluster.isLost = ({ src, dst }) => src === leader || dst === leader;
-    for (const id of followers) missLeader(cluster, id);
+    for (const id of followers) triggerElection(cluster, id);
     const next = successor(cluster, leader);
     cluster.put(next, { key: "K", value: "new", MID: "2" });
     cluster.runUntil(() => cluster.answersTo("2").length > 0);
@@ -250,7 +250,7 @@ test("a resumed leader does not repeat a response that its successor already sen
   cluster.isLost = () => false;
   const acknowledgements = cluster.sent.filter(({ type, dst }) => type === "AppendEntriesResponse" && dst === leader);
   for (const message of acknowledgements) cluster.receive(leader, message);
-  for (const id of followers) missLeader(cluster, id);
+  for (const id of followers) triggerElection(cluster, id);
   cluster.runUntil(() => cluster.answersTo("M").length > 0, minute);
   cluster.resume(leader);
   cluster.run(minute);
@@ -271,7 +271,7 @@ test("a leadership confirmation requested before a put committed does not allow 
   cluster.pause(leader);
   cluster.release(({ sentAt }) => sentAt === cluster.now);
   cluster.isHeld = () => false;
-  for (const id of followers) missLeader(cluster, id);
+  for (const id of followers) triggerElection(cluster, id);
   cluster.runUntil(() => cluster.answersTo("second").length > 0, minute);
   cluster.resume(leader);
   cluster.run(minute);

@@ -75,8 +75,8 @@ function readConfigText(file: string): string {
 /** Reports identify configs by name, so files with the same name in different folders are named by their paths. */
 function withUniqueNames(loaded: readonly LoadedCourseConfig[]): readonly LoadedCourseConfig[] {
   return loaded.map(({ config, path: file }) => {
-    const isOwn = loaded.filter((other) => other.config.name === config.name).length === 1;
-    const name = isOwn ? config.name : file.replace(/\.json$/, "").replaceAll(/[\\/]/g, "_");
+    const isUnique = loaded.filter((other) => other.config.name === config.name).length === 1;
+    const name = isUnique ? config.name : file.replace(/\.json$/, "").replaceAll(/[\\/]/g, "_");
     return { config: { ...config, name }, path: file };
   });
 }

@@ -12,7 +12,7 @@ import {
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
-import { conclude, endReplicasOnSignals, makeRuns } from "./course.ts";
+import { conclude, killReplicasOnSignals, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
 
@@ -52,7 +52,7 @@ async function run(
     isAll ? COURSE_CONFIGS.map((name) => path.join(config_directory, `${name}.json`)) : [test],
   );
   const colors = wantsColors(process.stdout, process.env);
-  endReplicasOnSignals();
+  killReplicasOnSignals();
   // Use stderr, so that stdout matches the course's simulator.
   if (replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const results: RunResult[] = [];

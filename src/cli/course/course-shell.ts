@@ -6,7 +6,7 @@ import { COMMAND_HELP, type CommandResult, ProcessShell } from "../../course/she
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { integer } from "../flags.ts";
 import { manualPage, packageVersion } from "../package.ts";
-import { endReplicasOnSignals } from "./course.ts";
+import { killReplicasOnSignals } from "./course.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
 import { requireDirectory } from "./report-flag.ts";
 import { ShellInput } from "./shell-input.ts";
@@ -44,7 +44,7 @@ Documentation: ${manualPage("course/shell")}`;
 async function run({ replica, replicas, timeout, out }: ShellFlags): Promise<void> {
   const { command, notice } = findReplica(replica, { isGraded: false });
   requireDirectory("--out", out);
-  endReplicasOnSignals();
+  killReplicasOnSignals();
   // If stdout is a closed pipe, the process exits before the remaining commands run, which counts as a failure.
   process.stdout.prependListener("error", noteFailure);
   const seed = String(randomInt(1_000_000_000));

@@ -9,7 +9,7 @@ import { writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { Checklist } from "./checklist.ts";
-import { conclude, endReplicasOnSignals, SEEDS } from "./course.ts";
+import { conclude, killReplicasOnSignals, SEEDS } from "./course.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
 import { type ReportRequest, reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
 
@@ -78,7 +78,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const { command, notice } = findReplica(flags.replica, { isGraded: reports.length > 0 });
   requireDirectory("--out", flags.out);
   for (const { file } of reports) requireWritable("--report", file);
-  endReplicasOnSignals();
+  killReplicasOnSignals();
   const seed = String(flags.seed ?? randomInt(1_000_000_000));
   writeStdout(`${notice ?? `Testing ${command.text}`}\n`);
   const checklist = new Checklist(steps);

@@ -99,7 +99,7 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   for (const { file } of reports) requireWritable("--report", file);
   if (options.trace !== undefined) requireWritable("--trace", options.trace);
   const shard = openShard(options, { configs, replica: command.text });
-  endReplicasOnSignals();
+  killReplicasOnSignals();
   if (notice !== undefined) writeStdout(`${notice}\n`);
   else if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
@@ -169,7 +169,7 @@ export async function makeRuns(
 }
 
 /** Kills all replicas when this process exits or is interrupted. */
-export function endReplicasOnSignals(): void {
+export function killReplicasOnSignals(): void {
   process.on("exit", killAllReplicas);
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.once(signal, () => {

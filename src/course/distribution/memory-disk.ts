@@ -6,7 +6,7 @@ export class MemoryDisk {
   #state: DurableState = {};
 
   /** The replica's options for restoring from this disk and persisting to it. */
-  past(): Required<Pick<CourseReplicaOptions, "restored" | "persist">> {
+  replicaOptions(): Required<Pick<CourseReplicaOptions, "restored" | "persist">> {
     return { restored: this.#state, persist: (news) => this.#save(news) };
   }
 

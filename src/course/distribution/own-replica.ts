@@ -21,6 +21,6 @@ function ownReplicas(): VirtualReplicaFactory {
   return ({ id, others, seed, now }) => {
     const disk = disks.get(id) ?? new MemoryDisk();
     disks.set(id, disk);
-    return new CourseReplica({ id, others, seed, now, ...disk.past() });
+    return new CourseReplica({ id, others, seed, now, ...disk.replicaOptions() });
   };
 }

@@ -107,7 +107,7 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
     return [["verdict", `The step could not finish. Fix ${problem} first.`]];
   }
   if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
-  const basis = basisOf(result, earlier);
+  const basis = earlierStepCautions(result, earlier);
   if (!concernsRule(attempt))
     return [["verdict", "The replicas failed before the scenario could be set up. Fix that first."], ...basis];
   return [
@@ -125,7 +125,7 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
  * Warns that a failure may be caused by an earlier step's rule. The warning appears if an earlier step failed, or if
  * the symptom is atypical and some earlier steps have not passed.
  */
-function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
+function earlierStepCautions(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
   const steps = stepsFor(judged).filter(({ notApplicable }) => notApplicable === undefined);
   const before = steps.slice(
     0,

@@ -26,7 +26,7 @@ test("runVirtually generates different requests for different seeds", () => {
 });
 
 test("a primary that does not replicate fails the minimum message count check", () => {
-  const result = runVirtually({ config, seed: "1", makeReplica: (options) => new KeepsForItself(options) });
+  const result = runVirtually({ config, seed: "1", makeReplica: (options) => new NonReplicatingPrimary(options) });
   assert.deepEqual(
     result.checks.filter(({ passed }) => !passed).map(({ name }) => name),
     ["message floor"],
@@ -66,7 +66,7 @@ test("the checks detect that a restarted virtual replica lost its in-memory data
   assert.equal(result.statistics.restarted, 1);
 });
 
-class KeepsForItself extends MemoryPrimary {
+class NonReplicatingPrimary extends MemoryPrimary {
   override send(dst: string, type: string, fields?: object): void {
     if (type !== "copy") super.send(dst, type, fields);
   }

@@ -78,7 +78,7 @@ export function parseConfig(text: string, { file }: { file: string }): ConfigRes
   } catch (error) {
     return { ok: false, problems: [`${file}: ${messageOf(error)}`] };
   }
-  const { value: cleaned, warnings } = setAsideKnownMisplacement(value, file);
+  const { value: cleaned, warnings } = removeMisplacedSetting(value, file);
   const parsed = configSchema.safeParse(cleaned);
   const problems = parsed.success ? checkEvents(parsed.data, file) : describeIssues(parsed.error.issues, cleaned, file);
   if (!parsed.success || problems.length > 0) return { ok: false, problems: firstOf(problems, file) };
@@ -105,7 +105,7 @@ const MISPLACED = "maximum_get_generation_fail_fraction";
  * Removes a setting that the course's own files have at the wrong level, where it never had an effect. Keelson must
  * accept those files to be a drop-in replacement.
  */
-function setAsideKnownMisplacement(value: unknown, file: string): { value: unknown; warnings: string[] } {
+function removeMisplacedSetting(value: unknown, file: string): { value: unknown; warnings: string[] } {
   if (typeof value !== "object" || value === null || !(MISPLACED in value)) return { value, warnings: [] };
   const { [MISPLACED]: _, ...cleaned } = value;
   const warning =

@@ -2,7 +2,7 @@
 import { Prng } from "../../../base/index.ts";
 import { type CourseAddress, clientIds, replicaIds } from "../../protocol.ts";
 import type { ConfigEvent, CourseConfig } from "./config.ts";
-import { suppliesGets } from "./starved-gets.ts";
+import { hasEnoughKeysForGets } from "./starved-gets.ts";
 
 /** A scheduled client request. */
 export interface ScheduledRequest {
@@ -51,16 +51,16 @@ const HEX = "0123456789abcdef";
  * The maximum number of attempts to generate requests. Some configs have too many gets without a key for every seed, so
  * the last attempt is accepted.
  */
-const DRAWS_MAX = 20;
+const ATTEMPTS_MAX = 20;
 
 /**
  * Generates a deterministic schedule from `config` and `seed`. Regenerates the requests if too many gets would have no
  * acknowledged key to read, because no replica could pass such a run.
  */
 export function makeSchedule(config: CourseConfig, seed: string): Schedule {
-  let requests = drawRequests(config, seed);
-  for (let draw = 2; draw <= DRAWS_MAX && !suppliesGets(config, requests); draw++) {
-    requests = drawRequests(config, `${seed}/draw ${draw}`);
+  let requests = generateRequests(config, seed);
+  for (let draw = 2; draw <= ATTEMPTS_MAX && !hasEnoughKeysForGets(config, requests); draw++) {
+    requests = generateRequests(config, `${seed}/draw ${draw}`);
   }
   return { requests, events: makeEvents(config, seed) };
 }
@@ -70,7 +70,7 @@ export function randomMid(random: Prng): string {
   return randomText(random, { length: 16, alphabet: ALPHANUMERIC });
 }
 
-function drawRequests(config: CourseConfig, seed: string): ScheduledRequest[] {
+function generateRequests(config: CourseConfig, seed: string): ScheduledRequest[] {
   const random = new Prng(`${seed}/requests`);
   const clients = clientIds(config.replicas);
   const keys = new KeyChooser(config, seed);

@@ -20,7 +20,7 @@ const RECOVERY_MS = 5000;
  * event until RECOVERY_MS after it are assumed lost. A seed whose first requests leave too many clients without a key
  * would fail every replica.
  */
-export function suppliesGets(config: CourseConfig, requests: readonly Request[]): boolean {
+export function hasEnoughKeysForGets(config: CourseConfig, requests: readonly Request[]): boolean {
   const gets = requests.filter(({ operation }) => operation.type === "get").length;
   return countStarvedGets(config, requests) <= config.tests.maximumGetGenerationFailFraction * gets;
 }
@@ -40,7 +40,7 @@ function countStarvedGets(config: CourseConfig, requests: readonly Request[]): n
     const isSupplied = (suppliedAt.get(owner) ?? Number.POSITIVE_INFINITY) <= atMs;
     if (operation.type === "get" && isSupplied) continue;
     if (operation.type === "get") starved++;
-    if (!suppliedAt.has(owner) && isCalm(config, atMs)) suppliedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
+    if (!suppliedAt.has(owner) && isFaultFree(config, atMs)) suppliedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
   }
   return starved;
 }
@@ -50,6 +50,6 @@ function ownerOf({ sharedKeys }: CourseConfig, client: CourseAddress): string {
   return sharedKeys > 0 ? "all" : client;
 }
 
-function isCalm({ events }: CourseConfig, atMs: number): boolean {
+function isFaultFree({ events }: CourseConfig, atMs: number): boolean {
   return !events.some((event) => event.atMs - ACKNOWLEDGEMENT_MS <= atMs && atMs <= event.atMs + RECOVERY_MS);
 }

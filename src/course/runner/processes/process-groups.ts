@@ -38,7 +38,7 @@ export function addGroup(pid: number): void {
  * Kills the rest of a group whose leader has exited. Its children must not outlive the replica, nor keep its pipes
  * open.
  */
-export function dissolveGroup(pid: number): void {
+export function killRemainingGroup(pid: number): void {
   if (!living.delete(pid)) return;
   signalGroup(pid, "SIGKILL");
   watchdog?.stdin?.write(`-${pid}\n`);

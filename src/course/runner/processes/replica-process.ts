@@ -5,7 +5,7 @@ import { Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../../../base/index.ts";
 import type { Channel } from "./channel.ts";
-import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
+import { addGroup, killRemainingGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { CRLF_REMEDY, showsCrlf } from "./script-file.ts";
 
@@ -159,7 +159,7 @@ export class ReplicaProcess {
   }
 
   #ended(child: ChildProcess, how: string): void {
-    if (child.pid !== undefined) dissolveGroup(child.pid);
+    if (child.pid !== undefined) killRemainingGroup(child.pid);
     child.stdout?.destroy();
     child.stderr?.destroy();
     if (this.#child !== child) return;

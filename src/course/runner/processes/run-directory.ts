@@ -56,7 +56,7 @@ export function noteLeftovers(
  * created, or an active run holds it.
  */
 export function claimRunDirectory(directory: string): void {
-  const holder = livingHolder(directory);
+  const holder = liveOwnerPid(directory);
   if (holder !== undefined) {
     throw new RunDirectoryError(`${directory} is in use by another run (PID ${holder}); use a different --out`);
   }
@@ -91,7 +91,7 @@ export function releaseDirectory(directory: string): void {
 }
 
 /** The process that holds the claim, if it still runs. The start time detects a reused process id. */
-function livingHolder(directory: string): number | undefined {
+function liveOwnerPid(directory: string): number | undefined {
   let claim: string;
   try {
     claim = readFileSync(path.join(directory, CLAIM_FILE), "utf8");

@@ -30,7 +30,7 @@ export function sendRequest<Packet>(link: ClientLink<Packet>, message: RequestDa
   const { fleet, counts, numbers, observeMessage } = link;
   const { src: from, dst: to } = message;
   const trace = { at: now, id: numbers.next(), from, to, message: message.type };
-  const lost = fleet.hand({ type: "request", to, message }, { from, to, now });
+  const lost = fleet.deliver({ type: "request", to, message }, { from, to, now });
   if (lost === "overflow") counts.blockedMessages++;
   observeMessage?.({ ...trace, type: "send", bytes: JSON.stringify(message).length, body: { ...message } });
   observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });

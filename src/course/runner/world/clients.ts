@@ -156,9 +156,9 @@ export class Clients<Packet> {
     const { fleet } = this.#parts;
     const { client, type, key, random } = request;
     const MID = randomMid(random);
-    const stranger = random.shuffle(fleet.ids).find((id) => fleet.isLiving(id));
+    const randomReplica = random.shuffle(fleet.ids).find((id) => fleet.isLiving(id));
     const leader = this.#livingLeader(client);
-    const to = leader === NO_LEADER ? stranger : leader;
+    const to = leader === NO_LEADER ? randomReplica : leader;
     if (to === undefined) return;
     request.attempts++;
     this.#attempts.set(MID, { request, sentAt: now, state: "waiting" });

@@ -36,12 +36,12 @@ export type EarlySendingRule = (sending: Sending) => "held" | "lost";
 export class Fleet<Packet> {
   readonly ids: readonly CourseAddress[];
   readonly #replicas: ReadonlyMap<CourseAddress, Replica<Packet>>;
-  readonly #judgeEarly: EarlySendingRule;
+  readonly #handleBeforeHello: EarlySendingRule;
   #effects: Effect<Packet>[] = [];
 
-  constructor(ids: readonly CourseAddress[], judgeEarly: EarlySendingRule) {
+  constructor(ids: readonly CourseAddress[], handleBeforeHello: EarlySendingRule) {
     this.ids = ids;
-    this.#judgeEarly = judgeEarly;
+    this.#handleBeforeHello = handleBeforeHello;
     this.#replicas = new Map(this.ids.map((id) => [id, newReplica()] as const));
   }
 
@@ -138,14 +138,14 @@ export class Fleet<Packet> {
    * Delivers to a running replica: immediately, or after its hello. Returns the reason if the message is lost. The rule
    * for early messages applies only before a replica's first hello, because the others can't know of a restart.
    */
-  hand(effect: Effect<Packet>, sending: Sending): DropReason | undefined {
+  deliver(effect: Effect<Packet>, sending: Sending): DropReason | undefined {
     const replica = this.#replicas.get(sending.to);
     if (replica === undefined) return "dead";
     if (replica.life !== "starting") {
       this.#effects.push(effect);
       return undefined;
     }
-    if (replica.givenUp || (!replica.restarted && this.#judgeEarly(sending) === "lost")) return "not-ready";
+    if (replica.givenUp || (!replica.restarted && this.#handleBeforeHello(sending) === "lost")) return "not-ready";
     if (replica.held.length >= HELD_MAX) return "overflow";
     replica.held.push(effect);
     return undefined;

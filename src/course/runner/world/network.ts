@@ -135,7 +135,7 @@ export class CourseNetwork<Packet> {
   /**
    * Whether this replica's `leader` field is used to identify the leader. False on the minority side of a partition.
    */
-  isHeard(id: CourseAddress): boolean {
+  isOnMajoritySide(id: CourseAddress): boolean {
     return this.#sides[0]?.includes(id) ?? false;
   }
 
@@ -208,7 +208,7 @@ export class CourseNetwork<Packet> {
   #arrive(transmission: Transmission<Packet>, now: number): void {
     const { fleet, observeMessage } = this.#parts;
     const { id, from, to, type, packet } = transmission;
-    const lost = fleet.isRunning(to) ? fleet.hand({ type: "deliver", to, packet }, { from, to, now }) : "dead";
+    const lost = fleet.isRunning(to) ? fleet.deliver({ type: "deliver", to, packet }, { from, to, now }) : "dead";
     if (lost !== undefined) return this.#drop(transmission, lost, now);
     observeMessage?.({ type: "deliver", at: now, id, from, to, message: type });
   }

@@ -59,7 +59,7 @@ const ANSWERS_PER_PACKET_MAX = 50;
  * that become due during an idle period therefore execute together, and a request sent just before a leader is killed
  * is lost.
  */
-const QUIET_TURN_MS = 100;
+const IDLE_POLL_MS = 100;
 
 /** Simulates one run. Times are in ms since the start of the run, and must never decrease between calls. */
 export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
@@ -79,7 +79,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   #nextEvent = 0;
   #answers = 0;
   /** The time of the last schedule check. */
-  #lastTurn = 0;
+  #lastPollAt = 0;
   #finished = false;
 
   constructor({ config, seed, strict = true, observe, observeMessage }: CourseWorldOptions) {
@@ -88,7 +88,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#seed = seed;
     this.#strict = strict;
     this.#schedule = makeSchedule(config, seed);
-    this.fleet = new Fleet(replicaIds(config.replicas), (sending) => this.#judgeEarly(sending));
+    this.fleet = new Fleet(replicaIds(config.replicas), (sending) => this.#handleBeforeHello(sending));
     let lastNumber = 0;
     const numbers = { next: () => ++lastNumber };
     const { fleet, counts, verdicts } = this;
@@ -106,7 +106,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   receive(from: CourseAddress, received: ReceivedDatagram<Packet>): void {
     if (this.#finished || !this.fleet.isRunning(from)) return;
     this.#handle(from, received);
-    this.#takeTurn(received.now);
+    this.#pollSchedule(received.now);
   }
 
   /** Handles a datagram that is not valid UTF-8 by disconnecting its sender, as the original simulator does. */
@@ -139,7 +139,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
 
   nextDeadline(): number {
     if (this.#finished) return Number.POSITIVE_INFINITY;
-    return Math.min(this.#nextTurn(), this.network.nextDeadline(), this.endsAt);
+    return Math.min(this.#nextPollAt(), this.network.nextDeadline(), this.endsAt);
   }
 
   advance(now: number): void {
@@ -232,14 +232,14 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   #step(now: number): void {
     const deadline = this.nextDeadline();
     if (this.network.nextDeadline() <= deadline) return this.network.advance(deadline);
-    if (this.#nextTurn() <= deadline) return this.#takeTurn(now);
+    if (this.#nextPollAt() <= deadline) return this.#pollSchedule(now);
     this.#finish(now);
   }
 
   /** Returns the time of the next schedule check that has work to do, assuming that no datagram arrives first. */
-  #nextTurn(): number {
-    const wait = this.#nextScheduled() - this.#lastTurn;
-    return this.#lastTurn + Math.max(0, Math.ceil(wait / QUIET_TURN_MS)) * QUIET_TURN_MS;
+  #nextPollAt(): number {
+    const wait = this.#nextScheduled() - this.#lastPollAt;
+    return this.#lastPollAt + Math.max(0, Math.ceil(wait / IDLE_POLL_MS)) * IDLE_POLL_MS;
   }
 
   #nextScheduled(): number {
@@ -249,8 +249,8 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   }
 
   /** Executes all requests and events that are due. */
-  #takeTurn(now: number): void {
-    this.#lastTurn = now;
+  #pollSchedule(now: number): void {
+    this.#lastPollAt = now;
     while (!this.#finished && this.#nextScheduled() <= now) this.#runScheduled(now);
   }
 
@@ -278,7 +278,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
 
   /** Updates the observed leader from a message other than hello. Ignores the minority side of a partition. */
   #learnLeader(from: CourseAddress, leader: CourseAddress, now: number): void {
-    if (leader === this.leader || !this.network.isHeard(from)) return;
+    if (leader === this.leader || !this.network.isOnMajoritySide(from)) return;
     if (this.fleet.isLiving(this.leader)) {
       this.observe?.({ type: "state", at: now, replica: this.leader, role: "follower" });
     }
@@ -291,7 +291,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
    * Handles a message to a replica that has not sent hello. The original simulator treats that replica as dead, because
    * its port is unknown. In lenient mode, the message is queued with a warning.
    */
-  #judgeEarly({ from, to, now }: Sending): "held" | "lost" {
+  #handleBeforeHello({ from, to, now }: Sending): "held" | "lost" {
     const event = `was sent a message by ${from} before it had said hello`;
     const remark = { code: "message-before-hello", replica: to, at: now } as const;
     if (!this.#strict) {
