@@ -42,7 +42,11 @@ for (const [name, args, message] of [
   ["a replica that is a directory", [config, "--replica", `${directory} x`], /" is a directory; specify the replica's/],
   ["an empty --replica", [config, "--replica", '""'], /--replica: the replica's command is empty/],
   ["an empty --trace", [config, "--trace", ""], /--trace: the file name is empty/],
-  ["a config that does not exist", ["crash-9"], /there is no config "crash-9"; specify a file, all, or one of simple-1/],
+  [
+    "a config that does not exist",
+    ["crash-9"],
+    /there is no config "crash-9"; specify a file, all, or one of simple-1/,
+  ],
 ] as const) {
   test(`keelson course rejects ${name} with a one-line error and exit status 2`, () => {
     const { status, stdout, stderr } = keelson(args);

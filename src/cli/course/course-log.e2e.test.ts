@@ -96,11 +96,7 @@ const MISTAKES: readonly (readonly [string, readonly string[], RegExp])[] = [
     [RUN, "--replica", "x"],
     /^keelson: option '--replica <ids>' argument 'x' is invalid\. .*\n$/,
   ],
-  [
-    "a non-numeric time",
-    [RUN, "--from", "x"],
-    /^keelson: option '--from <seconds>' argument 'x' is invalid\. .*\n$/,
-  ],
+  ["a non-numeric time", [RUN, "--from", "x"], /^keelson: option '--from <seconds>' argument 'x' is invalid\. .*\n$/],
   ["times in the wrong order", [RUN, "--from", "2", "--to", "1"], /^keelson: --from 2 is after --to 1\n$/],
   ["an out-of-range width", [RUN, "--width", "3"], /^keelson: option '--width <columns>' .* from 40 to 1000\.\n$/],
 ];

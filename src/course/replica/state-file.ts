@@ -85,7 +85,8 @@ function append(state: DurableState, { entries: added = [], ...rest }: DurableSt
 
 function parse(text: string): DurableState {
   const line: unknown = JSON.parse(text);
-  if (typeof line !== "object" || line === null || Array.isArray(line)) throw new TypeError("the line is not a JSON object");
+  if (typeof line !== "object" || line === null || Array.isArray(line))
+    throw new TypeError("the line is not a JSON object");
   const { entries, hardState, answered, snapshot } = line as JsonObject;
   if (snapshot !== undefined) throw new TypeError("compacted logs in format version 1 are not supported");
   return {
@@ -106,7 +107,8 @@ function decodeEntries(value: unknown): Entry[] {
 }
 
 function decodeHardState({ currentTerm, votedFor, commitIndex }: JsonObject): HardState {
-  if (typeof currentTerm !== "number" || typeof commitIndex !== "number") throw new TypeError("invalid hardState field");
+  if (typeof currentTerm !== "number" || typeof commitIndex !== "number")
+    throw new TypeError("invalid hardState field");
   return { currentTerm, votedFor: typeof votedFor === "string" ? votedFor : undefined, commitIndex };
 }
 

@@ -50,13 +50,7 @@ export function formatSummary(results: readonly ReportedRun[], { colors }: Table
   const paint = paintFor({ colors });
   const summaries = summarize(results);
   const metrics = METRICS.filter((metric) => summaries.some((one) => one.metrics.some((of) => of.metric === metric)));
-  const table = plainTable([
-    "config",
-    "passed",
-    "95 % CI",
-    ...metrics.map((metric) => METRIC_NAMES[metric]),
-    "e2e ms",
-  ]);
+  const table = plainTable(["config", "passed", "95 % CI", ...metrics.map((metric) => METRIC_NAMES[metric]), "e2e ms"]);
   for (const summary of summaries) table.push(summaryRow(summary, metrics, paint));
   const passes = results.filter(({ passed }) => passed).length;
   return [

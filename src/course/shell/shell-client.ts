@@ -1,7 +1,7 @@
 // Sends the shell's requests, and matches responses to them. It uses the same link and protocol checks as StepClient.
 // StepClient itself is unsuitable, because it generates its own values and keeps every request in order to check gets.
 import { type AnswerDatagram, type CourseAddress, clientIds } from "../protocol.ts";
-import { answerFault, type ClientLink, STATE_AFTER, sendRequest } from "../runner/world/client-link.ts";
+import { type ClientLink, responseViolation, STATE_AFTER, sendRequest } from "../runner/world/client-link.ts";
 
 export type Operation =
   | { readonly type: "get"; readonly key: string }
@@ -46,10 +46,10 @@ export class ShellClient<Packet> {
     const request = this.#byMid.get(answer.MID);
     if (request === undefined) {
       const isForgotten = Number(answer.MID) <= this.#sent - REQUESTS_KEPT;
-      return isForgotten ? undefined : answerFault(answer, undefined);
+      return isForgotten ? undefined : responseViolation(answer, undefined);
     }
     const state = request.answer === undefined ? "waiting" : STATE_AFTER[request.answer.type];
-    const violation = answerFault(answer, { request, state });
+    const violation = responseViolation(answer, { request, state });
     if (violation === undefined) request.answer ??= answer;
     return violation;
   }

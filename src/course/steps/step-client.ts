@@ -7,8 +7,8 @@ import { seconds, valueText } from "../../lab/explain/index.ts";
 import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../protocol.ts";
 import {
   type AttemptState,
-  answerFault,
   type ClientLink,
+  responseViolation,
   STATE_AFTER,
   sendRequest,
   traceAnswer,
@@ -100,7 +100,7 @@ export class StepClient<Packet> {
     const now = this.#now();
     traceAnswer(this.#link, { from, message: answer, bytes, now });
     const request = this.#byMid.get(answer.MID);
-    const fault = answerFault(answer, request && { request, state: request.state });
+    const fault = responseViolation(answer, request && { request, state: request.state });
     if (fault !== undefined) throw new AttemptEnded("protocol", `${from} ${fault}.`);
     if (request?.state === "done") this.#link.counts.duplicates++;
     if (request?.state !== "waiting") return;

@@ -57,7 +57,14 @@ export class Cluster {
     const others = this.ids.filter((other) => other !== id);
     const disk = this.#disks.get(id) ?? new MemoryDisk();
     this.#disks.set(id, disk);
-    const replica = new CourseReplica({ id, others, seed: "1", now, settings: this.#settings, ...disk.replicaOptions() });
+    const replica = new CourseReplica({
+      id,
+      others,
+      seed: "1",
+      now,
+      settings: this.#settings,
+      ...disk.replicaOptions(),
+    });
     this.#replicas.set(id, replica);
     replica.start(now);
     this.#flush(id);

@@ -64,8 +64,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   if (end === "ready") {
     print(`ready, ${leaderText(cluster)}\n\n${whatToTry(plan, cluster.pids)}\n`);
     // Build the web UI in the background while the members serve clients.
-    if (flags.once !== true)
-      buildSiteIfStale().catch((error) => print(`cannot build the web UI: ${messageOf(error)}`));
+    if (flags.once !== true) buildSiteIfStale().catch((error) => print(`cannot build the web UI: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
   }
   if (flags.once === true && end !== "ready") process.exitCode = 1;

@@ -291,7 +291,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   #remarkFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
     if (!this.world.fleet.isRunning(replica)) return;
-    const text = `missed a message of ${bytes} bytes that the runner could not send (${error.message}); ` +
+    const text =
+      `missed a message of ${bytes} bytes that the runner could not send (${error.message}); ` +
       "this is not a bug in your replica";
     this.world.remark({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
   }

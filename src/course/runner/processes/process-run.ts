@@ -5,8 +5,8 @@ import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement
 import type { RunResult } from "../result/result.ts";
 import { runEventOf } from "../run-event.ts";
 import { CourseWorld, type RunProgress } from "../world/world.ts";
-import { finishInTurns } from "./in-turns.ts";
 import { ProcessHost, type ProcessHostOptions } from "./process-host.ts";
+import { runCooperatively } from "./run-cooperatively.ts";
 
 /** The options of one run. */
 export interface ProcessRunOptions extends Omit<ProcessHostOptions, "traced"> {
@@ -59,7 +59,7 @@ export class ProcessRun {
 
   async #result(judgement: RunJudgement, durationMs: number): Promise<RunResult> {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    const { busyMachine, failures, causes } = await finishInTurns(diagnosing(this.#recording));
+    const { busyMachine, failures, causes } = await runCooperatively(diagnosing(this.#recording));
     return {
       config: config.name,
       configPath,

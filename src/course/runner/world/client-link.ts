@@ -48,7 +48,7 @@ export function traceAnswer<Packet>(
 }
 
 /** Returns a description of a response's protocol violation, if any. Does not check that the value is correct. */
-export function answerFault(message: AnswerDatagram, attempt: KnownAttempt | undefined): string | undefined {
+export function responseViolation(message: AnswerDatagram, attempt: KnownAttempt | undefined): string | undefined {
   const { MID, type, dst } = message;
   if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;
   const { request, state } = attempt;

@@ -8,8 +8,8 @@ import type { CourseOperation } from "../result/result.ts";
 import { Acknowledged } from "./acknowledged.ts";
 import {
   type AttemptState,
-  answerFault,
   type ClientLink,
+  responseViolation,
   STATE_AFTER,
   sendRequest,
   traceAnswer,
@@ -107,7 +107,7 @@ export class Clients<Packet> {
   answer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const attempt = this.#attempts.get(message.MID);
     traceAnswer(this.#parts, { from, message, bytes, now });
-    const fault = answerFault(message, attempt);
+    const fault = responseViolation(message, attempt);
     if (fault !== undefined) return this.#incorrect(from, fault, now);
     if (attempt === undefined) return;
     if (attempt.state === "done") return this.#duplicate(from, attempt, now);

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Steps } from "../../../base/index.ts";
 
 /** Runs `steps` to completion, one step per event loop iteration. */
-export async function finishInTurns<Result>(steps: Steps<Result>): Promise<Result> {
+export async function runCooperatively<Result>(steps: Steps<Result>): Promise<Result> {
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) await nextTurn();
   return step.value;
