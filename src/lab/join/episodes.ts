@@ -1,6 +1,17 @@
 // Scripted fault scenarios (episodes) for a cluster without --initial-cluster-state=auto. They run after the cluster
 // has recovered from the random faults, and cover long sequences that short random faults rarely produce. Their
 // targets, order and durations are random, and the general invariants apply.
+//
+// A run has three of these episodes:
+// - The connections between two members are unreliable for 9 seconds, in some cases with a firewall between the
+//   members.
+// - A member is disconnected for up to 40 seconds.
+// - A member's peer URLs change, and the member later crashes.
+// - A member restarts with a different secret.
+// - Members restart without their volumes, and must refuse to start.
+// - A member loses its disk, and must refuse to start with the initial cluster state `new` or `existing`. The operator
+//   replaces the member, and each step of the replacement must complete within 30 seconds.
+// - A member comes back after a new member has joined and become the leader.
 
 import type { MemberId, Prng } from "../../base/index.ts";
 import { type MemberCommand, nodeIdOf } from "../../db/replica/index.ts";

@@ -1,6 +1,17 @@
 // Injects operational incidents into an unattended cluster: corrupt, rolled-back and moved disks, cloned machines, and
 // operator errors. They overlap with the other faults. Each incident is postponed until the cluster can survive it,
 // because some rules require a healthy majority.
+//
+// A run has up to four of these incidents:
+// - A member's configuration, a member's machine, or all machines are cloned to new addresses.
+// - One member is started with `--force-new-cluster`, or is restored from a backup while the other members keep their
+//   data.
+// - A member's address is reassigned to a member of another cluster, which has a different `--name` or
+//   `--initial-cluster-token`.
+// - A bit flips in the log or the identity file, a volume is rolled back to an earlier state, or a CORRUPT alarm is
+//   raised for a member.
+// - One member or all members move to new addresses.
+// - A machine is replaced by a machine with a different name, so the dead voter must be removed.
 import type { Prng } from "../../base/index.ts";
 import { JOIN_VERSION } from "../../db/join/index.ts";
 import { nodeIdOf } from "../../db/replica/index.ts";

@@ -1,4 +1,7 @@
 // Episodes in which members start before their disks are mounted, as after a power failure.
+//
+// The member ID on a late data volume must not be overwritten: the member either keeps that ID, or moves the old files
+// to a separate directory and rejoins. A member whose log disk is mounted late must wait for the disk and keep its ID.
 import { idText } from "../../db/member/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";

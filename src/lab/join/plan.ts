@@ -2,6 +2,17 @@
 import type { Prng } from "../../base/index.ts";
 import { EPISODE_KINDS, type EpisodeKind, INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
 
+/**
+ * The faults that are injected at random times:
+ * - crash: A host crashes, or disappears without closing its connections. A power failure leaves unsynced files
+ *   partially written, and reverts the latest unsynced changes to directory entries.
+ * - wipe: A host loses its whole disk, its log, or its identity file.
+ * - partition: Links fail in one or both directions.
+ * - remove, add: An operator changes the membership.
+ * - twin: A second process starts with the flags of a running member, and asks to replace that member.
+ * - impostor: A process connects without the cluster secret, connects from another cluster, or replays an earlier
+ *   connection.
+ */
 const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "impostor"] as const;
 /** Without `auto`, a lost disk needs manual intervention, which episodes.ts simulates after the random faults. */
 const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "partition", "impostor"];

@@ -18,6 +18,10 @@ const WATCHED_MS = 4000;
 /** Shorter than the silence after which a voter counts as dead. */
 const RESTART_MS_MAX = 1000;
 
+/**
+ * Corrupts members four times. A member is repaired at most three times in 24 hours, so these members must wait until
+ * the operator allows more repairs.
+ */
 export function* damageBeyondBudget(scene: Scene): Waiting {
   const { stage, random } = scene;
   const victims = noteVictims(stage, scene.minority);
@@ -35,6 +39,7 @@ export function* damageBeyondBudget(scene: Scene): Waiting {
   yield* recovery(stage);
 }
 
+/** A repair needs space for a second copy of the data, so these members must wait until the operator frees space. */
 export function* damageWithoutSpace(scene: Scene): Waiting {
   const victims = noteVictims(scene.stage, scene.minority);
   for (const machine of victims) {
@@ -46,7 +51,10 @@ export function* damageWithoutSpace(scene: Scene): Waiting {
   yield* recovery(scene.stage);
 }
 
-/** The release is rolled back after its members have failed to start a few times. */
+/**
+ * Rolls out a release that cannot open intact stores, and rolls it back after its members have failed to start a few
+ * times. No member may be replaced.
+ */
 export function* rollOutFaultyRelease(scene: Scene): Waiting {
   const { stage, random } = scene;
   const ids = new Map(drawVictims(scene).map((machine) => [machine, idOn(machine)]));
@@ -62,7 +70,11 @@ export function* rollOutFaultyRelease(scene: Scene): Waiting {
     if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its data was intact`);
 }
 
-/** Lowers --cluster-size, kills the surplus machines, waits for their removal, and then restarts them. */
+/**
+ * Lowers --cluster-size, kills the surplus machines, waits for their removal, and then restarts them. These machines
+ * must wait as spares. They must not join while a voter is merely restarting, but must join when a voter fails
+ * permanently.
+ */
 export function* returnAfterRemoval(scene: Scene): Waiting {
   const { stage, random, minority } = scene;
   const { machines, judge } = stage;

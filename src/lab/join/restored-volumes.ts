@@ -29,6 +29,7 @@ interface Restored {
   readonly keys: readonly string[];
 }
 
+/** Starts all members within START_SPREAD_MS. Every write that exists on any volume must survive. */
 export function* restoreTogether(scene: Scene): Waiting {
   const { stage, random } = scene;
   const { boots, keys } = yield* restore(scene);
@@ -43,6 +44,11 @@ export function* restoreTogether(scene: Scene): Waiting {
   }
 }
 
+/**
+ * Starts the members with the newest data last. By then, the other members have elected a leader and written
+ * conflicting entries, so the late members must stop serving and preserve their data. The other members must accept
+ * writes, and no linearizable read may be stale.
+ */
 export function* restoreNewestLast(scene: Scene): Waiting {
   const { stage, random, minority, majority } = scene;
   const { boots } = yield* restore(scene);

@@ -141,7 +141,7 @@ const FAULTS = [
   "runs that end with every host a voter",
 ] as const;
 
-/** Counts the runs in which a rule does not apply. docs/internals/simulator-join.md defines these cases. */
+/** Counts the runs in which a rule does not apply. docs/internals/simulator.md defines these cases. */
 const EXCLUSIONS = [
   "excluded: a majority of the voters wiped",
   "excluded: every disk wiped",

@@ -1,6 +1,23 @@
 // Generates the random settings of a run from its seed. Each family of faults is enabled in about half of the seeds,
 // with an intensity that varies over orders of magnitude. Seeds therefore differ in their combination of faults, and
 // not only in the amount (swarm testing, Groce et al. 2012).
+//
+// The families of faults are:
+// - Network: Messages are lost, duplicated, reordered, or held until the next leader is elected. Links stall
+//   temporarily. In `members`, bandwidth can be limited.
+// - Partitions: A partition can be symmetric or one-way, leave one node connected to both sides, or connect the nodes
+//   in a ring. Nodes can be disconnected one after another, and a leader can be isolated while clients still use it.
+// - Processes: One node, a majority or all nodes crash at any step. Nodes are paused, and `members` can pause all nodes
+//   at once. Notifications that the leader has died can be late or false.
+// - Disks: A power failure loses, tears or corrupts unsynced writes. An fsync can be slow or fail, and a whole disk can
+//   be lost. `members` also simulates bit errors on reads and lost store commits.
+// - Combined faults: Messages of one type are delayed until a retry, a leader change or a restart has made them stale,
+//   and are then delivered while new requests are in progress. A disk stalls while the cluster keeps committing, and
+//   then loses power.
+// - Clocks: Clocks differ by up to an hour and run at different speeds, within the bound of the Raft setting
+//   `clockDriftMax`.
+// - Administration: A simulated operator changes the membership, transfers leadership and triggers elections. In
+//   `members`, the operator also compacts the history and upgrades members.
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import { logUniform } from "./faults/distributions.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { noJoinCounts } from "../../../src/lab/join/situations.ts";
 import { RULE_FAMILIES } from "../../../src/lab/rules/table.ts";
 
-const page = readFileSync(new URL("../../../docs/internals/simulator-join.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../docs/internals/simulator.md", import.meta.url), "utf8");
 const reference = readFileSync(new URL("../../../docs/reference/rules.md", import.meta.url), "utf8");
 const declared = RULE_FAMILIES.flatMap((family) => Object.keys(family));
 

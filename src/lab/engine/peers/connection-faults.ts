@@ -1,4 +1,7 @@
 // Injects faults into individual peer connections, while the machines and all other connections keep working.
+//
+// A connection can be reset at one or both ends, stall, silently stop delivering data, or deliver a corrupt frame. The
+// bulk connection can be slow, and a firewall can block one member from connecting to another.
 import { type Prng, unreachable } from "../../../base/index.ts";
 import type { VirtualSocket } from "../socket.ts";
 import type { FirewallRule, PeerNetwork } from "./peer-network.ts";

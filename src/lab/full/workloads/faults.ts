@@ -1,5 +1,15 @@
 // Injects the faults of a run: random faults in any app or member, faults aimed at the leader or a lock holder, and
 // faults aimed at pending requests.
+//
+// Apps and members are paused, crashed and disconnected. These faults target requests in progress:
+// - A connection is reset before a request, during the request, or just before the response. A stream is refused, or a
+//   response is delayed.
+// - Within 8 ms of a request, the receiving member or the leader crashes, shuts down, pauses or is disconnected.
+// - A member loses contact with the majority during a burst of calls. The client does not fail over, so that it
+//   receives the errors that this member returns.
+//
+// stranded.ts injects the faults of clients that only wait, and clocks.ts injects clock jumps. The workloads themselves
+// cancel calls and close clients.
 
 import { type Prng, unreachable } from "../../../base/index.ts";
 import { FAULT_KINDS, type RunFaultKind } from "../../engine/index.ts";

@@ -2,6 +2,9 @@
 //
 // Each call adds a different power of two to a new counter, so the value that a call sees shows exactly which calls
 // took effect before it. The end of the run waits for this activity, which checks that every call finishes.
+//
+// Updates and increments must take effect in the order in which they were called, except that two increments may be
+// reordered.
 import { SHARED_PREFIX } from "../users.ts";
 import { type Actor, stagger } from "./actor.ts";
 

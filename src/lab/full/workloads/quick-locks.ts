@@ -1,5 +1,8 @@
 // Workloads for the lock's fast paths: granting the lease with the put, deferring the watch, and handing the lock over
 // without a read.
+//
+// A client acquires two locks in quick succession, and a delayed duplicate of a request for the first lock arrives
+// while the client holds the second. Keys are deleted from the queue of waiters.
 import { type Lock, op } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";

@@ -1,5 +1,5 @@
 // A client that releases locks and cancels waits during the faults, and then keeps running. The locks' TTL outlasts the
-// run, so only the client can remove their keys.
+// run, so only the client can remove their keys. The keys must be gone within 20 seconds after service returns.
 import type { Prng } from "../../../base/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
