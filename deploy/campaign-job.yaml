@@ -1,5 +1,16 @@
 # Runs a batch of `keelson simulate` seeds in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/shards.md.
-# Set the image and the seeds. To change the number of shards, change `completions`, `parallelism` and the N of --shard.
+#
+# 1. Set the image here and in campaign-merge-job.yaml (see docs/operate/install.md), and set the seed range.
+#    To change the number of shards, change `completions`, `parallelism` and the N of --shard.
+# 2. Make sure that user 65532 can write to the volume, because many NFS drivers ignore `fsGroup`.
+# 3. Run the shards. If a shard finds a failing seed, the Job is marked as failed after all shards have finished.
+#      kubectl apply -f deploy/campaign-job.yaml
+#      kubectl get job keelson-campaign --watch      # until it is Complete or Failed
+# 4. Merge the reports, even if the first Job failed. The merge logs the summary and writes campaign.json to the volume.
+#      kubectl apply -f deploy/campaign-merge-job.yaml
+#      kubectl get job keelson-campaign-merge --watch
+#      kubectl logs job/keelson-campaign-merge
+# 5. Delete both Jobs and the PersistentVolumeClaim before you start another batch.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

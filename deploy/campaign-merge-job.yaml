@@ -1,4 +1,4 @@
-# Merges the reports that campaign-job.yaml writes to its volume. Apply this file after that Job has finished. See docs/lab/shards.md.
+# Merges the reports that campaign-job.yaml writes to its volume. Follow the instructions in that file.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,5 +1,23 @@
 // Tests deploy/chart and the simulator Jobs on Kubernetes. docs/operate/kubernetes.md lists the limits of the fake
 // kubelet.
+//
+// The scenarios cover:
+// - Installation, scaling through 1, 3, 5, 3, 5 and 3 replicas, scaling to 0 and back, and the rejection of unsafe
+//   scaling steps, rollouts and rollbacks.
+// - A rolling update of a flag, a pod eviction, a lost volume, and larger volume claims.
+// - A scheduled backup and restore, backups in SeaweedFS's S3 server, and recovery from one surviving member after the
+//   loss of quorum.
+// - Upgrades from the 0.2.0 chart and binaries, including upgrades in which the chart is an aliased dependency of
+//   another chart.
+// - A copy of a Helm release in another namespace, and an installation over existing volume claims.
+// - The defaults for Helm's `global` values and for `maxMovedAside` (the number of old data directories kept after
+//   repairs). A new Helm release must use the new defaults, whereas an upgrade from the 0.3.0 chart or an installation
+//   over existing volume claims must keep the old behaviour.
+// - Migration from a running etcd with authentication enabled, after which an existing watcher must receive an error
+//   instead of silently missing events.
+// - Users and certificates from Secrets, and required pod anti-affinity.
+// - A simulation that runs as an Indexed Job with four shards. One shard is killed, and the hash of the merged results
+//   must equal the hash from a run without shards.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { buildImage } from "../image.ts";
