@@ -19,7 +19,7 @@ const textOf = (results: readonly JudgedStep[]) => untestedLines(results).join("
 test("after all steps pass, the report lists untested scenarios and undetected bugs", () => {
   assert.match(textOf(resultsOf()), /Still untested: - No step restarts.* configs .*known to pass: - Followers/);
   assert.match(textOf(resultsOf({ "one-vote": "not-staged" })), /were not staged: one-vote\./);
-  assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /restarts a node, [^.]*\. These mistakes/);
+  assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /restarts a node, [^.]*\. These bugs/);
   assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /No step sends a `cas` request/);
 });
 

@@ -65,7 +65,7 @@ for (const [words, message] of [
   [["--system", "join", "--config", "all"], /--config and --system join are mutually exclusive/],
   [["--system", "full", "--exhaustive"], /--exhaustive and --system full are mutually exclusive/],
   [["--system", "members", "--config", "all"], /--config and --system members are mutually exclusive/],
-  [["--config", "crash-9"], /there is no config "crash-9"; give a file, all, or one of simple-1/],
+  [["--config", "crash-9"], /there is no config "crash-9"; specify a file, all, or one of simple-1/],
   [["--config", "crash-1", "--replicas", "3"], /--replicas cannot be used with --config/],
   [["--resume"], /--resume needs --report/],
   [["--report", "/dev/null/r.json"], /--report \/dev\/null\/r\.json: /],
@@ -254,7 +254,7 @@ test("simulate --config lists failing seeds with a reason and a replay command, 
   writeFileSync(path.join(directory, "calm.json"), JSON.stringify(SHORT));
   const { status, stdout } = simulate("--config", "hopeless.json", "calm.json", "--seeds", "3..4");
   assert.equal(status, 1, stdout);
-  assert.match(stdout, /^hopeless {2}0 of 2 passed \(95 % sure: 0\.\.66 %\)/);
+  assert.match(stdout, /^hopeless {2}0 of 2 passed \(95 % CI: 0\.\.66 %\)/);
   assert.match(stdout, /^failed hopeless seed 3: .+\n {2}again: .*keelson simulate --config hopeless\.json --seed 3$/m);
   assert.match(stdout, /^calm {2}2 of 2 passed/m);
   assert.ok(stdout.indexOf("hopeless") < stdout.indexOf("calm"), "in the order that was asked for");

@@ -57,7 +57,7 @@ test("state lines printed by a replica go to the trace, and not to its log", asy
   );
   assert.equal(
     remarks[0],
-    'not understood: field "term" of a state line is wrong: it must be a whole number, 0 or more',
+    'ignored an invalid line: field "term" of a state line is wrong: it must be a whole number, 0 or more',
   );
   assert.equal(remarks.length, 3, "one warning per replica");
 

@@ -24,7 +24,7 @@ for (const [course, maelstrom] of [
     "It could get at most two votes. A read the leader holds waits.",
   ],
   [
-    "Put the term into it. A client put a key that was never put.",
+    "Put the term into it. A client wrote a key that was never put.",
     "Put the term into it. A client wrote a key that was never written.",
   ],
   ['A put got no "ok": 3 got "fail".', "A write got no ok: 3 got an error."],
