@@ -102,7 +102,7 @@ test("a membership change is rejected while a joint configuration is active", ()
   const joint: Membership = { voters: ["1", "4"], votersOutgoing: ["1", "2", "3"], learners: [], learnersNext: ["3"] };
   assert.deepEqual(changeMembership(joint, [{ type: "remove", id: "4" }]), {
     ok: false,
-    reason: "a joint configuration must be left first",
+    reason: "the previous membership change has not left its joint configuration yet",
   });
   assert.deepEqual(leaveJoint(joint), membershipOf(["1", "4"], ["3"]));
   assert.throws(() => leaveJoint(membershipOf(["1"])), /only a joint configuration/);

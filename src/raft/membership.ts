@@ -70,7 +70,7 @@ export function sameMembership(one: Membership, other: Membership): boolean {
  * configuration (§6).
  */
 export function changeMembership(current: Membership, changes: readonly MembershipChange[]): MembershipChangeResult {
-  if (isJoint(current)) return refuse("a joint configuration must be left first");
+  if (isJoint(current)) return refuse("the previous membership change has not left its joint configuration yet");
   const target = targetOf(current, changes);
   if (!target.ok) return target;
   const { voters, learners } = target.membership;

@@ -53,7 +53,7 @@ test("the CLI connects to an embedded member with --data-dir, even after its soc
   assert.equal(existsSync(last), false);
 });
 
-test("a deleted or moved directory aborts `failed`", async (t) => {
+test("the `failed` signal fires if the WAL directory is deleted or the data directory is moved", async (t) => {
   logOf(t);
   const lose = async (shared: boolean, remove: (dir: string) => void): Promise<void> => {
     const dir = path.join(temporaryDirectory(), "data");

@@ -95,7 +95,7 @@ export function replacementObstacle(id: MemberId, health: ClusterHealth): string
   if (healthy.length < majorityOf(voters))
     return "the other healthy members do not form a quorum; start those that are down";
   const doesMajorityAgree = healthy.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
-  return doesMajorityAgree ? undefined : "no majority of the members is known to have equal data";
+  return doesMajorityAgree ? undefined : "no majority of the members is confirmed to have the same data as the leader";
 }
 
 /** Returns the next step towards replacing a rolled-back or corrupt member, if there is one. */

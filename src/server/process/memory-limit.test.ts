@@ -36,7 +36,7 @@ test("with ample memory, only the heap limits the store", () => {
   assert.deepEqual(fitToLimits(config, AMPLE), { config, warnings: [] });
 });
 
-test("a container limits the store, also where the heap is larger than the container", () => {
+test("the container's memory limit caps the store's memory budget, even if the heap limit is higher", () => {
   const storeMib = (memoryMib: number): number => memoryBudget({ ...AMPLE, memory: memoryMib * MIB }).storeBytes / MIB;
   assert.deepEqual([192, 256, 512, 1024].map(storeMib), [32, 64, 192, 448]);
 });

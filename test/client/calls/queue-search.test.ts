@@ -64,7 +64,7 @@ for (const omitsLeases of [false, true]) {
   });
 }
 
-test("a free lock with few data keys takes one request, and the contender search skips nested prefixes", async (t) => {
+test("acquiring a free lock takes one request with a few unrelated keys, and skips keys under nested prefixes", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const { mock } = t.mock.method(client.connection, "request");

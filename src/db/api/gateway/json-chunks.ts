@@ -121,7 +121,7 @@ class Cursor {
   }
 
   private byte(): number {
-    assert(!this.isAtEnd, "a message ends with a whole field");
+    assert(!this.isAtEnd, "a protobuf message must not end in the middle of a field");
     this.at++;
     return this.chunk[this.offset++] ?? 0;
   }

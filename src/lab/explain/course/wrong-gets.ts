@@ -91,7 +91,7 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
   if (ok !== undefined && ok.event < answer.event) {
     const proof = `${name} was sent after that put, but acknowledged earlier.`;
-    return { kind: "answers-out-of-order", proof, steps, evidence: "The get returned the value that was sent later." };
+    return { kind: "answers-out-of-order", proof, steps, evidence: "The get returned the value of the put that was sent last, although that put was acknowledged first." };
   }
   if (isUnconfirmed(recording, source, answer)) {
     const title = `${answer.from} returned a value that it did not know to be committed`;

@@ -62,7 +62,7 @@ for (const timeoutMs of [1000, 15_000, 55_000, 120_000, 300_000]) {
   });
 }
 
-test("once a restarted member has a leader, a waiting put fails over, and a streamed list keeps waiting", async () => {
+test("while a restarted member catches up, it rejects a waiting Put, but a RangeStream keeps waiting", async () => {
   const member = new StubMember(STATES["no leader yet"]);
   const put = member.call({ path: PUT, headers: GO });
   const list = member.call({ path: RANGE_STREAM, headers: GO });
