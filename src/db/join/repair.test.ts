@@ -23,7 +23,7 @@ test("a member is replaced only if a healthy quorum has matching data and no oth
   assert.equal(replacementObstacle(3n, health({ connected: [1n, 2n], agreeing: [1n, 2n] })), undefined);
   for (const more of [{ connected: [1n, 3n] }, { rolledBack: [2n] }, { alarms: corrupt(2n) }])
     assert.match(replacementObstacle(3n, health(more)) ?? "", /do not form a quorum; start those/);
-  assert.match(replacementObstacle(3n, health({ agreeing: [1n, 3n] })) ?? "", /known to have equal data/);
+  assert.match(replacementObstacle(3n, health({ agreeing: [1n, 3n] })) ?? "", /confirmed to have the same data/);
   assert.match(replacementObstacle(3n, health({ alarms: corrupt(1n) })) ?? "", /its own data may be corrupt/);
   assert.match(
     replacementObstacle(3n, health({ joining: [4n], connected: [...ALL, 4n] })) ?? "",
