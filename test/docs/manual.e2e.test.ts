@@ -93,14 +93,18 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   procedure(["security", "Set up TLS"], async (section, site) => {
     const hosts = await site.configuredWithAuto();
     const client = await site.host("d");
-    await client.paste(section.next());
+    await client.paste(new Section("production", "Create the certificates").next());
+    await client.machine.run("cp -r /etc/keelson/certs /etc/keelson/*.tar .");
+    const { text } = new Section("production", "Configure and start the members").next();
+    const tlsSettings = text.match(/^(client-cert-auth|peer-cert-allowed-cn|\S+-file): .*/gm) ?? [];
+    assert.equal(tlsSettings.length, 10);
     for (const { name, machine } of hosts) {
       await machine.run(`
-        mkdir /etc/keelson/certs
-        cd '${client.machine.directory}/certs'
-        cp ca.crt revoked.crl ${name}.crt ${name}.key /etc/keelson/certs`);
+        NAME=${name}
+        tar -xf '${client.machine.directory}/${name}.tar' -C /etc/keelson
+        sed -i 's,http://,https://,g' /etc/keelson/member.yaml
+        echo "${tlsSettings.join("\n")}" >>/etc/keelson/member.yaml`);
     }
-    await pasteOnAll(hosts, section.next());
     await startAll(hosts);
     await client.paste(section.next());
 
