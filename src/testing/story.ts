@@ -1,5 +1,7 @@
 // Selects the steps of a failed run to show in its report: those that mention a name from the error message, and the
 // faults with their consequences. The application's invariants are unknown, so the selection is heuristic.
+// If the message has no name, the report shows calls that contain a number from the message, calls made around a
+// fault, or a lost update. If there are none of these, it shows no calls.
 import { isSlowCall, OPERATOR, type Step } from "./calls/step.ts";
 import { type Named, namedSteps, wordsOf } from "./named-steps.ts";
 

@@ -2,6 +2,9 @@
 // Redis).
 //
 // This is a heuristic that only guides `chaos`: a deduplication marker looks the same as a lock that is never released.
+// The creator counts as the holder until it deletes the key or the TTL expires. Waiting for a marker to expire would
+// only prolong the test, so if a TTL exceeds the duration of `chaos`, an outage is extended only after an app has
+// deleted such a key.
 import type { Incarnation } from "../../lab/engine/index.ts";
 
 /** A write that has been applied. */
