@@ -34,7 +34,7 @@ const RULE_SECTIONS: readonly { heading: string; family: RuleFamily; introductio
     heading: "Client and API",
     family: FULL_RULES,
     introduction:
-      "The [`full` system](../internals/simulator-full.md) checks these rules. The *history* is the sequence of all changes to the store.",
+      "The [`full` system](../internals/simulator.md#the-full-system) checks these rules. The *history* is the sequence of all changes to the store.",
   },
   {
     heading: "Peer transport",
@@ -46,7 +46,7 @@ const RULE_SECTIONS: readonly { heading: string; family: RuleFamily; introductio
     heading: "Joining",
     family: JOIN_RULES,
     introduction:
-      "The [`join` system](../internals/simulator-join.md) checks these rules. The [joining reference](joining-rules.md) explains `auto`, epochs and the repair budget.",
+      "The [`join` system](../internals/simulator.md#the-join-system) checks these rules. The [joining reference](joining-rules.md) explains `auto`, epochs and the repair budget.",
   },
 ];
 const FLAG_GROUPS = {

@@ -9,6 +9,9 @@
 //
 // V8 runs cached code without checking it. So a file is used only if no other user could have written it, and if its
 // checksum is right. Any other file is replaced. Without a usable directory, startup is merely slower.
+//
+// Embedded members and the commands get, put, del and txn use this cache. Its files, of up to 3 MB each, are in the
+// subdirectory code-UID. Other commands use Node's compile cache, which NODE_COMPILE_CACHE enables for every process.
 
 // Imports would load further modules: see builtin-imports.mjs.
 const fs = process.getBuiltinModule("node:fs");

@@ -127,8 +127,7 @@ test("the functions that ARCHITECTURE.md names are in their files", () => {
   }
 });
 
-test("docs/internals/dependencies.md gives a reason for exactly the packages of each package.json", () => {
-  const page = read("docs/internals/dependencies.md");
+test("the dependency tables give a reason for exactly the packages of each package.json", () => {
   for (const [heading, file, field] of [
     ["## At run time", "package.json", "dependencies"],
     ["## For development", "package.json", "devDependencies"],
@@ -136,7 +135,8 @@ test("docs/internals/dependencies.md gives a reason for exactly the packages of 
     ["## For the test of `keelson/embedded`", "test/embedded/consumers/package.json", "devDependencies"],
   ] as const) {
     const packages = JSON.parse(read(file)) as Readonly<Record<string, Readonly<Record<string, string>>>>;
-    const [, , ...rows] = tableAfter(page, heading);
+    const page = file === "package.json" ? "docs/internals/dependencies.md" : `${path.dirname(file)}/README.md`;
+    const [, , ...rows] = tableAfter(read(page), heading);
     assert.deepEqual(rows.map(([name]) => name).sort(), Object.keys(packages[field] ?? {}).sort());
     for (const [name, reason] of rows) assert.notEqual(reason, "", name);
   }
