@@ -54,6 +54,8 @@ export const minorityWaits: Step = {
   *run(cluster) {
     const { leader, followers } = yield* startServing(cluster);
     const [follower] = followers;
+    // A leader whose lease has expired may append nothing until a majority responds. This put renews the lease.
+    yield* put(cluster);
     cluster.cutOff(leader, follower);
     const { request, sentTo } = trackPut(cluster, leader);
     const puts = [request, cluster.client.put(leader), cluster.client.put(leader)];
