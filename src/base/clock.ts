@@ -1,6 +1,6 @@
 // The clock interface. Production uses db/adapters/system-clock.ts, and simulations use a virtual clock.
 
-/** Provides the current time and timers. No method calls `act` synchronously. */
+/** Provides the current time and timers. No method calls its callback synchronously. */
 export interface Clock {
   /** Monotonic time in milliseconds, from an arbitrary origin. */
   now(): number;

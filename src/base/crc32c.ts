@@ -31,7 +31,7 @@ export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.len
   return ~crc >>> 0;
 }
 
-/** Updates the CRC `before` with the first `length` bytes of COPY. `length` is a multiple of STEP_BYTES. */
+/** Updates the CRC `before` with the first `length` bytes of `COPY`. `length` is a multiple of STEP_BYTES. */
 function updateFromCopy(before: number, length: number): number {
   const words = TABLE;
   const view = COPY_VIEW;

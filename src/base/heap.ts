@@ -6,7 +6,7 @@
  */
 export class Heap<Item extends object> {
   private readonly isBefore: (one: Item, other: Item) => boolean;
-  /** Invariant: no item is before its parent at (place - 1) >> 1. */
+  /** Invariant: no item is before its parent at (index - 1) >> 1. */
   private readonly items: Item[] = [];
 
   constructor(isBefore: (one: Item, other: Item) => boolean) {
@@ -42,7 +42,7 @@ export class Heap<Item extends object> {
     return first;
   }
 
-  /** Replaces the root with `item`, and moves that down to its place. */
+  /** Replaces the root with `item`, and moves it down until the heap order is restored. */
   private siftDown(item: Item): void {
     const items = this.items;
     let place = 0;

@@ -74,7 +74,7 @@ export function firstCatchUpError(client: ClientProfile, { hasLeader }: { readon
   if (client.kind === "go") return new RpcError(...NO_CONNECTION);
   if (client.kind === "patroni") return new DisconnectError("unavailable", LEARNER);
   if (client.kind === "other") return new RpcError("unavailable", LEARNER);
-  // Keelson's client would treat LEARNER as final if it has only one endpoint.
+  // Keelson's client would treat `LEARNER` as final if it has only one endpoint.
   return client.requiresLeader && !hasLeader ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 

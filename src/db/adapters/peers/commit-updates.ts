@@ -82,8 +82,9 @@ export class CommitUpdates {
   }
 
   /**
-   * Whether a message only raises the commit index: no entries, no new read round, no heartbeat. One that wants no
-   * reply doesn't qualify. It comes from a leader that is leaving or goes to a removed member, so no append follows it.
+   * Whether a message only raises the commit index: it has no entries, starts no read round, and is not a heartbeat. A
+   * message that requests no reply does not qualify. Such a message comes from a departing leader or goes to a removed
+   * member, so no append will follow it.
    */
   private isUpdate({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
     const last = this.last;

@@ -34,7 +34,7 @@ export interface JwtOptions {
 
 /**
  * Parses the PEM files or, for HMAC algorithms, the secret. Throws Error if the keys are not a pair. See also
- * tryJwtKeys.
+ * `tryJwtKeys`.
  */
 export function jwtKeys(
   algorithm: string,

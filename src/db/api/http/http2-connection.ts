@@ -111,7 +111,7 @@ export class Http2Connection {
     this.handle(bytes);
   }
 
-  /** Completes the handshake of a silent connection. */
+  /** Completes a handshake that was delayed. */
   completeHandshake(): void {
     if (!this.isSilent) return;
     this.isSilent = false;

@@ -21,7 +21,7 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { type HeaderInit, headerOf } from "./headers.ts";
 
 const TOKEN_KEY_BYTES = 32;
-/** Root may do everything, whatever is in its role. */
+/** The root role may access every key, regardless of its stored permissions. */
 const ALL_KEYS: KeyPermission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
 
 interface NewPassword {

@@ -30,7 +30,7 @@ export async function ensureLease(member: Member, host: ApiHost, given: bigint, 
     : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
 }
 
-/** Turns the errors in CODES_DROPPED into UNKNOWN with the same text, as etcd's lock and election services do. */
+/** Turns the errors in `CODES_DROPPED` into UNKNOWN with the same text, as etcd's lock and election services do. */
 export async function withUnknownCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;

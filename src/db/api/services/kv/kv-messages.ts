@@ -78,7 +78,7 @@ function grantOf(
   }
   if (grantTtlSeconds !== undefined) return { grantSeconds: Math.max(Number(grantTtlSeconds), leaseTtlSecondsMin, 1) };
   const asked = ttlSeconds ?? barrableTtlSeconds;
-  // A caller that sees the previous lease may revoke it.
+  // With `prevKv`, the caller learns the previous lease and may revoke it, so the put must replace that lease.
   return asked === undefined ? undefined : { ttlSeconds: Math.max(Number(asked), 1), replacesLease: prevKv };
 }
 
