@@ -95,7 +95,7 @@ const CALL_OPTIONS: OptionRules<CallOptions> = {
   ...QUEUE_OPTIONS,
 };
 const UNARY_METHOD = rule(
-  "a unary one, such as KV.method.range",
+  "a unary method, such as KV.method.range",
   (value) => isObject(value) && Reflect.get(value, "methodKind") === "unary",
 );
 

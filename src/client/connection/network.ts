@@ -65,6 +65,6 @@ export function dialerNetwork(dialer: Dialer): Network {
 
 function openSocket({ isSecure, host, port }: Endpoint, address: string, tls: TlsConnector | undefined): net.Socket {
   if (!isSecure) return net.connect({ host: address, port, noDelay: true, keepAlive: true });
-  assert(tls !== undefined, "a secure endpoint comes with options for TLS");
+  assert(tls !== undefined, "a secure endpoint must have TLS options");
   return tls.connect({ address, port, host });
 }

@@ -16,7 +16,7 @@ const NESTING_MAX = 2000;
 /** Throws RpcError "invalid-argument" if the transaction is nested deeper than NESTING_MAX. */
 export function checkNesting(request: TxnRequest): void {
   if (measure(request).levels <= NESTING_MAX) return;
-  throw nestedTooDeeply(`more than ${NESTING_MAX} levels, the most that the client sends`);
+  throw nestedTooDeeply(`more than ${NESTING_MAX} levels, which is the client's limit`);
 }
 
 /** Adds the request's size and a remedy to an error caused by exceeding a limit. Returns other errors unchanged. */
@@ -33,7 +33,7 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
   const size =
     levels === 0
       ? `its longest list of conditions or operations has ${operations}`
-      : `it counts as ${operations} with op.txn nested ${levels} deep`;
+      : `it counts as ${operations} operations with op.txn nested ${levels} deep`;
   return withAdvice(error, `${size}; split it, or raise the members' --max-txn-ops (default: 128)`);
 }
 

@@ -123,7 +123,7 @@ export class Store {
    * Only `Store.opening` passes `state`; without it, the constructor reads all rows synchronously.
    */
   constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
-    assert(state !== undefined, "without a limit every store fits");
+    assert(state !== undefined, "opening a store without a memory limit must succeed");
     this.engine = engine;
     this.state = state;
     this.committedRevision = state.revision;

@@ -142,7 +142,7 @@ export class ReadyPipeline {
   private applyNext(machine: StateMachine): boolean {
     if (machine.isBusy) return false;
     const inFlight = this.queue[this.fullyApplied];
-    assert(inFlight !== undefined, "there is a next Ready");
+    assert(inFlight !== undefined, "a Ready is queued for applying");
     const { snapshot, committedEntries } = inFlight.ready;
     if (snapshot !== undefined && !inFlight.installed) {
       if (this.fullyApplied >= this.persisted) return false; // the snapshot is not durable yet

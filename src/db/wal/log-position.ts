@@ -59,7 +59,7 @@ export class LogPosition {
       case "position":
         return item.lastIndex === this.lastIndex
           ? undefined
-          : `a segment continues a log that ends with ${item.lastIndex}, not ${this.lastIndex}`;
+          : `a segment expects the preceding log to end at index ${item.lastIndex}, but it ends at ${this.lastIndex}`;
     }
   }
 

@@ -102,7 +102,7 @@ function readState(
     const end = start + Math.min(CHUNK_BYTES, stateBytes - done);
     runningCrc = crc32c(bytes, { before: runningCrc, from: start, to: end });
     if (runningCrc !== view.getUint32(at, true) || end - start !== view.getUint32(at + 4, true)) {
-      throw new CorruptionError(file, `the checksum of its state is wrong from byte ${done} on`);
+      throw new CorruptionError(file, `the checksum of its state is wrong in the chunk at byte ${done}`);
     }
     state.set(bytes.subarray(start, end), done);
     at = end;

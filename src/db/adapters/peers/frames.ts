@@ -108,7 +108,7 @@ export class PeerFrameReader {
       if (bytes.length - at < FRAME_OVERHEAD_BYTES) return at;
       const length = view.getUint32(at, true);
       if (length > this.bodyBytesMax)
-        return this.fail(`a frame of ${length} bytes; at most ${this.bodyBytesMax} are allowed`, at);
+        return this.fail(`received a frame of ${length} bytes; at most ${this.bodyBytesMax} are allowed`, at);
       this.needed = FRAME_OVERHEAD_BYTES + length;
       if (bytes.length - at < this.needed) return at;
       const body = bytes.subarray(at + FRAME_OVERHEAD_BYTES, at + this.needed);

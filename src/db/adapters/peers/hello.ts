@@ -188,7 +188,7 @@ export function answerHello(
   }
   if (hello.from === own.memberId) return refused(`this member has the same id, ${hello.from}`);
   if (version < hello.versionMin || version < min)
-    return refused(`no common version: ${hello.versionMin} to ${hello.versionMax} there, ${min} to ${max} here`);
+    return refused(`no common version: the caller supports ${hello.versionMin} to ${hello.versionMax}, the receiver ${min} to ${max}`);
   return own.refuses(hello.from, version) ?? { version };
 }
 

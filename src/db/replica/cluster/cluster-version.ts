@@ -80,7 +80,7 @@ export function versionFor(
 export function requireSupported(version: number): void {
   if (version <= NEWEST_VERSION) return;
   throw new IncompatibleError(
-    `the cluster has version ${version}, this program supports ${NEWEST_VERSION} at most; start a newer one`,
+    `the cluster has version ${version}, this program supports ${NEWEST_VERSION} at most; upgrade Keelson`,
   );
 }
 

@@ -95,7 +95,7 @@ function cannotOpenError(name: string, cause: unknown): StorageError {
 function snapshotRefOf({ snapshot }: Recovered): SnapshotRef | undefined {
   if (snapshot === undefined) return undefined;
   const ref = decodeSnapshotRef(snapshot.state);
-  if (ref === undefined) throw new CorruptionError("snapshot", "it does not name a store");
+  if (ref === undefined) throw new CorruptionError("snapshot", "it has no valid reference to a store");
   return ref;
 }
 
@@ -118,7 +118,7 @@ function checkedLastApplied(
     );
   }
   if (appliedIndex > Math.max(lastIndex, durableIndex)) {
-    throw new CorruptionError(engine, `the store is at entry ${appliedIndex} of the log, which ends at ${lastIndex}`);
+    throw new CorruptionError(engine, `the store has applied entry ${appliedIndex}, but the log ends at ${lastIndex}`);
   }
   return Math.min(appliedIndex, lastIndex);
 }
