@@ -1,4 +1,4 @@
-// A connection made from a command's flags.
+// Creates a connection from a command's flags.
 import { Connection, type ConnectionOptions, type Credentials, TlsOptionsError } from "../../client/index.ts";
 import { connectToMember, EMBEDDED_ENDPOINT } from "../../embedded/run/index.ts";
 import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
@@ -7,7 +7,7 @@ import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
 export interface ConnectionFlags extends TlsFlags {
   readonly dialTimeout: number;
   readonly commandTimeout: number;
-  /** The directory of an embedded member, for which EMBEDDED_ENDPOINT stands. */
+  /** The data directory of the embedded member that EMBEDDED_ENDPOINT refers to. */
   readonly dataDir?: string;
   readonly credentials?: Credentials | undefined;
 }

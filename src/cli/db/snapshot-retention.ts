@@ -27,7 +27,7 @@ export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
   });
 }
 
-/** Returns the oldest expendable snapshots whose deletion frees `lackingBytes`, or undefined if that is impossible. */
+/** Returns the oldest deletable snapshots whose deletion frees `lackingBytes`, or undefined if that is impossible. */
 export function selectToFreeSpace(series: readonly Snapshot[], lackingBytes: number): readonly Snapshot[] | undefined {
   const oldestFirst = expendable(series).toReversed();
   let freedBytes = 0;

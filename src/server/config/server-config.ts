@@ -18,7 +18,10 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly dataDir: string;
   /** If undefined, the WAL is stored in the data directory. */
   readonly walDir: string | undefined;
-  /** See start/growth.ts. No flag sets it. */
+  /**
+   * Whether a single-member cluster can grow when more initial members are configured (start/growth.ts). No flag sets
+   * it.
+   */
   readonly growsFromOne?: boolean;
   readonly listenPeerUrls: readonly ParsedUrl[];
   readonly listenClientUrls: readonly ParsedUrl[];

@@ -3,7 +3,7 @@ import type { Member } from "../../db/api/index.ts";
 import { idText } from "../../db/member/index.ts";
 import { openFilesMax } from "../process/open-files.ts";
 
-/** The part of a member that is shown. */
+/** The fields of a member that /debug/vars reports. */
 export type ShownMember = Pick<Member, "memberId" | "leader" | "raftTerm" | "status">;
 
 /** Flags whose values are credentials. etcd's --discovery-user takes "name:password". */

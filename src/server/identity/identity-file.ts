@@ -19,7 +19,9 @@ export interface ClusterOrigin {
   readonly backup?: string | undefined;
   /** The --initial-cluster-token of that restore. */
   readonly restoreToken?: string | undefined;
-  /** See db/join/epoch.ts. */
+  /**
+   * The cluster's epoch, which changes after --force-new-cluster or after all voters have moved. See db/join/epoch.ts.
+   */
   readonly epoch?: bigint | undefined;
   /** The change of peer URLs that started the current epoch. */
   readonly relocation?: Relocation | undefined;
@@ -52,7 +54,7 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly forcing?: true | undefined;
   /** --initial-advertise-peer-urls at the last start. */
   readonly peerUrls?: readonly string[] | undefined;
-  /** See Mover.moveId. */
+  /** A random ID that the directory gets when it is started with different peer URLs. See Mover.moveId. */
   readonly moveId?: bigint | undefined;
   /** Set until the store durably contains the URLs of `relocation`. */
   readonly isRelocating?: true | undefined;

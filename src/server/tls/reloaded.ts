@@ -11,7 +11,7 @@ export interface ReloadedOptions<T> {
   readonly files: readonly string[];
   /** See SecuritySettings.inMemory. */
   readonly inMemory?: FileContents | undefined;
-  /** Throws an Error of one line if the contents can't be used. */
+  /** Throws a one-line error if the contents can't be used. */
   readonly make: (contents: FileContents) => T;
   readonly changed?: (value: T) => void;
   readonly log: Logger;
@@ -38,7 +38,7 @@ export class Reloaded<T> {
     if (this.hasFiles) this.#timer = setInterval(() => void this.#poll(), options.pollMs ?? POLL_MS).unref();
   }
 
-  /** Throws an Error of one line if a file can't be read or used. */
+  /** Throws a one-line error if a file can't be read or used. */
   static async open<T>(options: ReloadedOptions<T>): Promise<Reloaded<T>> {
     const contents = await readFiles(options);
     return new Reloaded(options, options.make(contents), contents);

@@ -18,7 +18,7 @@ interface Line {
 }
 
 /**
- * Parses the peer secret file; undefined if none is configured. Throws an Error of one line if a secret is too short or
+ * Parses the peer secret file; undefined if none is configured. Throws a one-line error if a secret is too short or
  * missing. Errors and warnings name lines, but never quote them.
  */
 export function secretIn(

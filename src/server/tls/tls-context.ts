@@ -83,7 +83,7 @@ export function createTlsContext(
   };
 }
 
-/** When a certificate expires, in Unix ms. Throws an Error of one line if it, or its key, can't be used. */
+/** When a certificate expires, in Unix ms. Throws a one-line error if it, or its key, can't be used. */
 export function expiryOfKeyPair(pair: KeyPairFiles, files: FileContents): number {
   return Math.min(...expiriesOf([readKeyPair(pair, files)], undefined).map(({ expiresMs }) => expiresMs));
 }

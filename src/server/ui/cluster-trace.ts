@@ -13,7 +13,10 @@ const TRACE_MS = 30_000;
 const CLIENTS_MAX = 4;
 /** A send and a delivery that are further apart are not paired. */
 const TRAVEL_MS_MAX = 5000;
-/** Notes or lines per step, which takes less than a millisecond. */
+/**
+ * The number of recorded notes (recorder.ts) or output lines to process between yields: less than a millisecond of
+ * work.
+ */
 const STEP = 100;
 
 export interface Recorded {

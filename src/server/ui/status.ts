@@ -106,6 +106,7 @@ export interface LeaseOverview {
   readonly isCurrent: boolean;
   /** Whether the user lacks access to some keys, so that the counts may be incomplete. */
   readonly isRestricted: boolean;
+  /** The number of locks and elections. */
   readonly contestCount: number;
   /** The locks and elections with the longest queues, sorted by name. */
   readonly contests: readonly Contest[];
