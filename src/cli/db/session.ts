@@ -146,7 +146,7 @@ export class CommandFailure extends Error {
 export function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
   const isUnknown = error instanceof IndeterminateError && errorNameOf(error) !== "applied";
-  const doubt = isUnknown ? " (whether it was carried out is unknown)" : "";
+  const doubt = isUnknown ? " (the request may or may not have been applied)" : "";
   const hint = unreachableHint(error);
   const end = hint === undefined ? `\n${hintLine(error, process.stderr)}` : `; ${hint}\n`;
   writeStderr(`Error: ${printable(error.message)}${doubt}${end}`);

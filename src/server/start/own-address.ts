@@ -44,8 +44,10 @@ export async function awaitOwnAddress(
       step: "its data directory is a copy of another member's",
       peers: urls.join(),
       message:
-        "another process has responded with this member's ID at its peer URL, so the data directory is a copy. " +
-        "Waiting until the URL reaches this process. For a separate cluster, give each copy its own " +
+        "another process has responded with this member's ID at its peer URL, " +
+        "so the data directory is a copy of another member's. " +
+        "Startup is paused until the advertised peer URL points to this process. " +
+        "For a separate cluster, give each copy its own " +
         "--initial-advertise-peer-urls and --initial-cluster. If the original is permanently gone, " +
         "start once with --initial-cluster-state=existing",
     });
