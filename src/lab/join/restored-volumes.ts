@@ -15,7 +15,12 @@ import { broken, identityOn, idOn, noteVictims, type Scene } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
 import { expect, type Waiting, wait } from "./waiting.ts";
 
+// Rule names are stored in reports and cannot change. ../rules/join.ts defines their meaning, and
+// cli/lab/simulate/counter-labels.ts has readable labels for the coverage counters.
+
+/** A member whose log has diverged ("forked") from the cluster's log must not serve clients. */
 const RULE = "a forked member serves nothing";
+/** When all members start together, a member that was restored from an older snapshot must not become the leader. */
 const ELECTION_RULE = "an older volume wins no election at a common start";
 /** Long enough for some writes, and for their commit index to reach the disks. */
 const APART_MS = 2000;

@@ -1,4 +1,19 @@
 // The coverage counters of the simulated system `join`. Their names are keys in stored reports, and must not change.
+// cli/lab/simulate/counter-labels.ts maps them to the labels that the CLI prints.
+//
+// Terms used in the names:
+// - seed: an initial member, listed in --initial-cluster. A "late seed" starts after the cluster was bootstrapped.
+// - newcomer: a joining member.
+// - drawing an id: generating a random member ID.
+// - deciding, finding a place: choosing whether to bootstrap a cluster or to join one.
+// - moving aside: quarantining a member's old data directory.
+// - disowned: removed from the cluster or in need of replacement, so that the process rejoins as a new member.
+// - fork: a member's log has diverged from the cluster's committed log.
+// - a lone restore: one member is restored from a backup, while the others keep their data.
+// - forced: started with --force-new-cluster.
+// - copy: a clone of a machine, or of its configuration.
+// - budget: the limit on automatic repairs. room: free disk space. sound: healthy.
+// - episode: a scripted fault scenario.
 import { CONNECTION_FAULTS } from "../engine/index.ts";
 
 /** The protocol steps that can trigger a fault. The fault is injected between that step and the next. */

@@ -1,4 +1,6 @@
-// The rules of the system `join`. Each cluster that forms is also held to the rules of Raft.
+// The rules of the system `join`. Each cluster that forms is also checked against Raft's invariants.
+//
+// The keys are rule names, which are stored in reports and cannot change. `meaning` defines each rule.
 import type { RuleFamily } from "./rule.ts";
 
 export const JOIN_RULES = {

@@ -1,5 +1,14 @@
 // Coverage counters, which record how often runs reached each interesting situation. Their names are keys in stored
-// reports, and must not change.
+// reports, and must not change. cli/lab/simulate/counter-labels.ts maps them to the labels that the CLI prints.
+//
+// Terms used in the names:
+// - held, clogged: delayed by a fault. doubled: duplicated.
+// - by lease, by round: a read is confirmed by the leader lease, or by a ReadIndex round.
+// - bridge: a node that stays connected to both sides of a partition.
+// - taken for dead: falsely reported as dead.
+// - outsiders: nodes that stay faulty during the liveness phase.
+// - store taken over: a snapshot of the leader's store was installed.
+// - turn: an event loop iteration.
 import { type CallSituation, callSituations } from "./calls/call-coverage.ts";
 
 /** Situations that a campaign should reach at least once. */

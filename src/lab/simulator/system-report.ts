@@ -6,7 +6,7 @@ import type { SystemName } from "./draw-settings.ts";
 import type { Recovery } from "./liveness.ts";
 import { type Oracle, RuleBroken, type RuleViolation } from "./violation.ts";
 
-/** The systems of this folder, and those that run on `lab/engine`. */
+/** The name of any simulated system: `core` and `members` in this folder, or `full` and `join` on `lab/engine`. */
 export type AnySystemName = SystemName | "full" | "join";
 
 export interface SystemOptions {

@@ -15,7 +15,7 @@ interface Version {
   readonly kv: StoredKeyValue | undefined;
 }
 
-/** The history of one run. Compaction must not run ahead of it: see `next`. */
+/** The revision history of one run. Stores must not be compacted beyond `next`, or revisions would go unrecorded. */
 export class Ledger {
   readonly #events = new Map<number, readonly KeyEvent[]>();
   readonly #versions = new Map<string, Version[]>();

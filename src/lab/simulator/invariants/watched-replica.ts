@@ -37,7 +37,7 @@ export interface ObservedState {
 export interface ObservedNode {
   readonly node: RaftNode;
   readonly seen: ObservedState;
-  /** The node's log as far as Readys have shown it. */
+  /** The node's log, reconstructed from the Readys that the node has produced. */
   readonly handed: LogImage;
   /** The node's term at its last Ready if it was the leader then, and otherwise undefined. */
   ledTerm: Term | undefined;

@@ -149,7 +149,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** Performs the effects of the latest event. */
   protected abstract settle(running: Running): void;
 
-  /** When the next tick comes after one that was due at `due`. */
+  /** Returns the time of the tick that follows the tick due at `due`. */
   protected abstract nextTick(due: number): number;
 
   /** Starts the process, if it does not run. */

@@ -7,7 +7,7 @@ import type { RunSettings } from "../settings.ts";
 import type { RuleViolation } from "../violation.ts";
 import { type ScenarioText, scenarioSchema } from "./scenario-schema.ts";
 
-/** An invalid scenario file. The message names the place and what is allowed there. */
+/** An invalid scenario file. The message names the invalid field and its allowed values. */
 class ScenarioFileError extends UsageError {
   override readonly name = "ScenarioFileError";
 }
@@ -53,7 +53,7 @@ export function formatScenarioFile(
   ].join("\n");
 }
 
-/** Reads a file's text. Throws ScenarioFileError with the file, the place and what is allowed there. */
+/** Parses a scenario file. Throws a ScenarioFileError that names the file, the invalid field and its allowed values. */
 export function parseScenarioFile(text: string, file: string): ScenarioFile {
   const parsed = scenarioSchema.safeParse(parseJson(text, file));
   if (!parsed.success) {
