@@ -15,7 +15,7 @@ interface Failed {
   readonly traceFile: string | undefined;
 }
 
-/** Longer steps don't move the column of source lines. */
+/** The maximum width of a column. A longer step overflows instead of shifting the source locations of all steps. */
 const TEXT_WIDTH_MAX = 72;
 const LISTED_MAX = 10;
 const LOADING_FLAG = /^--(import|require|(experimental-)?loader|conditions|env-file(-if-exists)?)(?==|$)/;

@@ -48,7 +48,7 @@ export function faultCountOf({ faults, aimed }: Outcome): number {
 }
 
 async function leaveOutFaults(failed: Outcome, run: Run): Promise<Outcome> {
-  // The aimed faults get the first numbers, and the engine's follow.
+  // Number the aimed faults first, followed by the engine's timed faults.
   const aimed = [...failed.aimed];
   const numbered = (outcome: Outcome) => ({
     outcome,

@@ -15,7 +15,8 @@ const STEPS_MAX = 1_000_000;
 const SHOWN_MAX = 5;
 
 /**
- * Undefined when the operations are linearizable, or the budget runs out. The operations on `key` are checked first.
+ * Returns a legal order up to the first operation that cannot be linearized. Returns undefined if the history is
+ * linearizable or the budget runs out. The operations on `key` are checked first.
  */
 export function legalOrder(recording: Recording, key?: string): OrderSummary | undefined {
   const { all } = recording.operations;

@@ -1,7 +1,7 @@
 // The evidence of a run: everything that its clients did and observed, as plain data for the checkers in judges/. Times
 // are in virtual ms, without clock skew.
 //
-// Every call has a "mark", a unique value that no other call writes. The store's history therefore shows whether each
+// Every call has a unique value that no other call writes. The store's history therefore shows whether each
 // write was applied, and how often.
 import type { CallOptions, GetOptions, RpcCode, WatchOptions } from "../../client/index.ts";
 import type { TransactionOutput, TransactionStep } from "../checker/index.ts";
@@ -64,7 +64,7 @@ export interface RegisterCall {
   readonly at?: number;
 }
 
-/** A key and its state. A long value is reduced to its mark (values.ts). */
+/** A key and its state. A long value is reduced to its unique ID (values.ts). */
 export interface SeenKey {
   readonly key: string;
   readonly value: string;
@@ -227,7 +227,7 @@ export class RunEvidence {
   readonly log: (SeenEvent & { readonly lease?: bigint })[] = [];
   /** When the witness received each revision. */
   readonly seenAt = new Map<number, number>();
-  /** Keyed by mark. */
+  /** Keyed by each call's unique value. */
   readonly calls = new Map<string, RecordedCall>();
   readonly failures: FailedCall[] = [];
   readonly registerCalls: RegisterCall[] = [];

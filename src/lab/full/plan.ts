@@ -24,7 +24,7 @@ const CHANCES = {
   expiry: 0.25,
   recipes: 0.12,
 };
-/** These activities are checked most strictly without faults, so every fault-free ("calm") seed includes them. */
+/** These activities are checked most strictly without faults, so every fault-free seed includes them. */
 const CALM_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
 /** The probability that an app joins an activity of its seed. It is high so that apps contend with each other. */
 const PARTICIPATION = 0.75;

@@ -8,6 +8,11 @@ import type { RunPlan, Shortage } from "./plan.ts";
 import { ClientTraffic, type TrafficOptions } from "./traffic.ts";
 import { credentialsFor, type RunUser } from "./users.ts";
 
+/**
+ * The coverage counters. Their names appear in JSON reports and cannot change; cli/lab/simulate/counter-labels.ts has
+ * the labels that users see. A "lent role" is a temporarily granted role, a "trespasser" is an unauthorized caller, a
+ * "tour" is a fixed sequence of calls, a "turn" is an acquired lock or leadership, and a "fence" is a fencing token.
+ */
 const SITUATIONS = [
   "calls answered",
   "calls denied",
@@ -163,7 +168,7 @@ export class RunStage {
     if (isRefused !== undefined) this.predict(`whether ${subject} is rejected`, isRefused, true);
   }
 
-  /** Resolves with undefined if the call fails. See `noteError`. */
+  /** Awaits a call. If it fails, passes the error to `noteError` and returns undefined. */
   async unlessFailed<T>(call: Promise<T>, ...expected: readonly ExpectedError[]): Promise<T | undefined> {
     try {
       return await call;
@@ -206,7 +211,7 @@ export class RunStage {
     if (before !== undefined) servedAt.set(activity, Math.max(beganAt, before));
   }
 
-  /** Runs `awaited` in the background. An error fails the run. */
+  /** Starts an activity in the background. The run waits for it to finish, and fails if it throws. */
   start(activity: string, work: () => Promise<unknown>): void {
     this.awaited(activity, work).catch((error) => this.run.fail(error));
   }

@@ -33,7 +33,7 @@ export interface AreaAccess {
   readonly type: "read" | "write";
 }
 
-/** The operator occasionally grants ann's role to bob, and then revokes it. This temporary grant is called the loan. */
+/** The operator occasionally grants ann's role to bob, and then revokes it. */
 export const LOAN = { user: "bob", role: "ann" } as const;
 
 /** An independent specification of the permissions, for the checkers. "on loan" means only while bob has ann's role. */

@@ -1,5 +1,5 @@
-// Generates large values, each made of a unique ID (its mark), a length, and deterministic filler. The evidence stores
-// only the mark, yet a corrupted byte is still detected.
+// Generates large values, each made of a unique ID, a length, and deterministic filler. The evidence stores only the
+// ID, yet a corrupted byte is still detected.
 
 const LARGE = /^(\S+) (\d+) \|/;
 
@@ -11,7 +11,7 @@ export function largeValue(mark: string, length: number): string {
   return `${mark} ${length} |${filler.slice(0, length)}|${mark}`;
 }
 
-/** Reduces an intact large value to its mark. Any other value is flagged as damaged, or truncated to 200 characters. */
+/** Reduces an intact large value to its ID. Any other value is flagged as damaged, or truncated to 200 characters. */
 export function reducedValue(value: string): string {
   const [, mark, length] = LARGE.exec(value) ?? [];
   if (mark === undefined) return value.slice(0, 200);

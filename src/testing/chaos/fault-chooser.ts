@@ -111,7 +111,7 @@ export class FaultChooser {
     return undefined;
   }
 
-  /** In addition to their own kinds, even seeds enable the kinds that the application looks vulnerable to. */
+  /** Besides their chosen kinds, even-numbered seeds enable the kinds to which the application looks vulnerable. */
   #isEnabled(kind: AnyKind, { app }: Point, { count }: Visits): boolean {
     const { seed, kinds, mayStop } = this.#options;
     if (kind === "stop") return kinds.includes(kind) && (seed % 2 === 0 || this.#enabled.size === 0) && mayStop(app);

@@ -19,7 +19,7 @@ interface Shared {
 
 type Loaded = CompiledModule | CompiledScript | Shared;
 
-/** An app must get the client that the simulation observes, also if a test runner has loaded a copy of its own. */
+/** Apps must get the instrumented client, even if a test runner has loaded its own copy of Keelson. */
 const OWN_ENTRIES = new Map<string, object>([
   ["keelson", client],
   ["keelson/embedded", embedded],

@@ -1,5 +1,5 @@
-// Runs apps as simulated processes. Each start of an app (a "life") has its own modules, environment and signal
-// handlers. An app can be restarted by a supervisor, and stopped with SIGTERM.
+// Runs apps as simulated processes. Each start of an app has its own modules, environment and signal handlers. An app
+// can be restarted by a supervisor, and stopped with SIGTERM.
 
 import { realpathSync } from "node:fs";
 import { constants } from "node:os";

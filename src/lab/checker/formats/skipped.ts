@@ -15,7 +15,7 @@ export function skipHelper({ warnings }: SkippedInput, { process, line }: { proc
   warnings.add("helper", line, () => `ignoring a call of process ${process}: give clients numbers, not keywords`);
 }
 
-/** Reports the values that follow the result of an event in a log or a row. */
+/** Warns about extra values after the result of an event in a log line or an EDN vector. */
 export function skipExtraValues({ warnings }: SkippedInput, line: number): void {
   warnings.add(
     "extra values",

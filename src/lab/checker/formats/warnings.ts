@@ -3,7 +3,7 @@
 /** A part of a history that was ignored, and the first line (from 1) where it occurs; 0 for the history as a whole. */
 export interface HistoryWarning {
   readonly line: number;
-  /** One line. */
+  /** A one-line description of what was ignored. */
   readonly reason: string;
 }
 

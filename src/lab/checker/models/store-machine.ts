@@ -277,9 +277,7 @@ export class StoreMachine implements Machine {
   }
 }
 
-/**
- * The number for a list that grew beyond all observed values, from its last observed prefix. It never equals UNSEEN.
- */
+/** Returns the ID of an unobserved list whose longest observed prefix is `value`. The ID never equals UNSEEN. */
 function lostAfter(value: number): number {
   return -2 - value;
 }

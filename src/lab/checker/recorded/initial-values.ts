@@ -5,9 +5,10 @@ import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName, pairOf } from "./verbs.ts";
 
 /**
- * The initial values to try; the history is linearizable if it is with one of them. The default is nil. A register
- * history that never reads nil may have started with 0 if some operation uses a 0, even one of unknown outcome. It
- * certainly did if a 0 was seen before any operation could have written one.
+ * Returns the initial values to try. The history passes if it is linearizable from any of them. The default is nil.
+ *
+ * A register history that never reads nil may have started at 0 if some operation uses a 0, even an operation with an
+ * unknown outcome. It certainly started at 0 if a 0 was observed before any operation could have written one.
  */
 export function initialValues(
   operations: readonly KeyedOperation[],

@@ -16,7 +16,7 @@ export class ConfigurationSet {
   /** First word of `closed` that is not all ones, and the last that is not zero (-1: none). */
   #closedLow = 0;
   #closedHigh = -1;
-  /** Which operations of known outcome are absorbed and not placed; they lie among the few words after the prefix. */
+  /** A bitmap of the closed operations that are absorbed but not placed. They lie in the few words after the prefix. */
   readonly #absorbed: Int32Array;
   #absorbedHigh = -1;
   readonly #open: Int32Array;

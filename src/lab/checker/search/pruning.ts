@@ -82,8 +82,8 @@ export class Pruning {
   }
 
   /**
-   * Whether a blind operation with the same effect must return earlier. That one is better used first: when one of them
-   * takes effect, the other is absorbed, and the later its return, the longer it can be used again.
+   * Whether another pending blind write has the same effect and an earlier return. The search should place that write
+   * first: doing so absorbs `operation`, which returns later and therefore stays available for longer.
    */
   #hasEarlierTwin(operation: number, blocking: number): boolean {
     const { entries, effect, isBlind } = this.#position;

@@ -22,7 +22,7 @@ const MINOR_SHARE = 0.25;
 /** The minimum gap between acknowledged puts that counts as an outage rather than a normal leader change. */
 const OUTAGE_MS = 2000;
 
-/** The clients of a config send several requests in this time. */
+/** The minimum delay of the first acknowledged put to report. The clients send several requests in this time. */
 const LATE_START_MS = 250;
 
 /** Whether a run failed because its requests were answered late or never. */

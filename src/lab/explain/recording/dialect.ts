@@ -180,8 +180,9 @@ function share(shape: Shape, passes: (message: RecordedPeerMessage) => boolean):
 }
 
 /**
- * Finds the term when no field is named like one. It is the only small number that the first message type raises, and
- * that the other types only repeat.
+ * Infers which field holds the term, if no field name reveals it. The field must start at 1 or 2, and only the run's
+ * first message type may introduce new values, which the other types repeat. Nothing is inferred if several fields
+ * match.
  */
 function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   const [first] = peers;

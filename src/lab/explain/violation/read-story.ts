@@ -180,9 +180,7 @@ function answerText(
   return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
 }
 
-/**
- * The number of replicas, itself included, from which it received a message that was sent after the request arrived.
- */
+/** Counts the replica itself and the peers from which it received a message that was sent after the request arrived. */
 function heardSince(
   recording: Recording,
   {

@@ -6,7 +6,7 @@ import { revisionsByValue } from "./events.ts";
 
 /**
  * Reports calls and watch events that were served without permission. A call that needs the temporarily granted role
- * must overlap a period in which the role was granted (a "loan"). A write with an unknown outcome counts only if it was
+ * must overlap a period in which the role was granted. A write with an unknown outcome counts only if it was
  * applied, and its interval has no end. A watch event's interval runs from its write to its delivery.
  */
 export function servedWithoutPermission({

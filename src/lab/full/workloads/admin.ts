@@ -1,5 +1,5 @@
-// The admin workload, which calls the RPCs that apps don't use. Each "tour" is a fixed sequence of calls on private
-// state, so every response is predictable. A tour stops at its first error.
+// The admin workload, which calls the RPCs that apps don't use. Each scenario is a fixed sequence of calls on private
+// state, so every response is predictable. A scenario stops at its first error.
 import { createHash } from "node:crypto";
 import { type Client, Lease, renewLease } from "../../../client/index.ts";
 import { KeyValue } from "../../../client/internal/index.ts";
@@ -19,7 +19,7 @@ import { firstMessageOf, messagesOf, noteKeys, recordedGet } from "./answers.ts"
 interface Tour {
   readonly stage: RunStage;
   readonly client: Client;
-  /** Unique in the run. It names the tour's user, role, key, lock or election. */
+  /** Unique in the run. It names the scenario's user, role, key, lock or election. */
   readonly name: string;
 }
 

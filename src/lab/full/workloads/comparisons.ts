@@ -5,7 +5,7 @@ import type { Actor } from "./actor.ts";
 
 export interface DrawnComparison {
   readonly comparison: Comparison;
-  /** Evaluates the comparison against the keys under the area's prefix. */
+  /** Evaluates the comparison against the keys under the prefix. */
   readonly holds: (kvs: readonly KeyValue[]) => boolean;
 }
 

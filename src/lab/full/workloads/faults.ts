@@ -140,7 +140,7 @@ async function strandRequests(round: Round): Promise<void> {
   await restartCleanly(round, member);
 }
 
-/** Crashes or stops all members at once, or only some, when keys have had time to get a TTL. */
+/** Waits until the apps have written keys with TTLs, and then crashes or stops some or all members at once. */
 async function restartMembers(round: Round): Promise<void> {
   const { stage, random } = round;
   const { run } = stage;

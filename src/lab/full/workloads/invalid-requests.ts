@@ -1,5 +1,5 @@
-// Requests that every member must reject. Most include a put of a unique value (`mark`), so the history reveals a
-// partially applied request.
+// Requests that every member must reject. Most include a put of a unique value, so the history reveals a partially
+// applied request.
 import { type Client, type Operation, op } from "../../../client/index.ts";
 import type { CallErrorName } from "../call-errors.ts";
 

@@ -15,12 +15,15 @@ interface Request {
   readonly actor: Actor;
   readonly client: Client;
   readonly area: Area;
-  /** Two different keys of the area. */
+  /** Two different keys under the prefix. */
   readonly key: string;
   readonly other: string;
   readonly mark: string;
   readonly signal: AbortSignal | undefined;
-  /** Records the call's effect. A write does so before it is sent, because it may never return. */
+  /**
+   * Records the call's reads and writes for the linearizability check. Call it before sending a write, because the
+   * write may be applied without ever returning.
+   */
   readonly does: (...steps: readonly TransactionStep[]) => void;
   /** The errors that are expected for this request even without faults. A method may add to the list. */
   readonly expected: ExpectedError[];
@@ -174,7 +177,7 @@ async function getWithOptions({ actor, area, key, signal }: Request): Promise<An
   const filter = random.pick(["minModRevision", "maxModRevision", "minCreateRevision", "maxCreateRevision"] as const);
   const query = {
     ...random.pick([{ key }, { key: area, prefix: true }, { key: area, prefix: true }, { key: area, rangeEnd: key }]),
-    // No two keys of an area have the same value, or were put in the same revision, so the order is defined.
+    // No two keys of a prefix have the same value, or were put in the same revision, so the order is defined.
     ...(random.chance(0.6) && { sortBy: random.pick(["key", "create", "mod", "value"] as const) }),
     ...(random.chance(0.5) && { order: random.pick(["ascend", "descend"] as const) }),
     ...(random.chance(0.5) && { limit: random.integer({ from: 1, to: 3 }) }),
@@ -243,7 +246,10 @@ async function sendInvalid(request: Request): Promise<Answer> {
   return { revision: undefined };
 }
 
-/** Both branches read the keys that the conditions saw, and then put the mark. */
+/**
+ * Runs a transaction with random conditions. Both branches read the compared keys and then put the call's unique value,
+ * so the read shows whether the conditions should have held.
+ */
 async function compareAndPut({ actor, client, area, key, mark, signal, does }: Request): Promise<Answer> {
   const { stage, name: reader, random } = actor;
   const drawn = Array.from({ length: random.pick([1, 1, 2]) }, () => drawComparison(actor, area));

@@ -68,7 +68,8 @@ async function incrementByCommand({ client }: Actor): Promise<void> {
 }
 
 /**
- * Reads the key up to three times concurrently, and adds to any one of the results. The write overlaps two more reads.
+ * Reads the key up to three times concurrently, and writes one of the results plus `amount`. Also checks that reads
+ * started just before and just after the write return the right values.
  */
 async function add(actor: Actor, tx: Transaction, key: string, amount: number): Promise<void> {
   const values = await overlapping(actor, { from: 1, to: 3 }, () => readNumber(actor, tx, key));

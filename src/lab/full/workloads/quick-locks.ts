@@ -9,10 +9,7 @@ import type { Actor } from "./actor.ts";
 
 /** Members round the TTL up. */
 const OPTIONS = { ttlSeconds: 2.5 };
-/**
- * A request is delayed by `held`, until the next lock has been taken. That lock is kept for `arrival`, so the request
- * arrives meanwhile.
- */
+/** The delayed request must arrive after the next lock is acquired, and before that lock is released. */
 const DELAY_MS = { held: 200, arrival: 400 };
 
 /** Acquires two private locks in succession. Rejects as soon as any call fails. */

@@ -1,6 +1,6 @@
-// Exercises the client's recipes with random and default options. Each "tour" is a fixed sequence of calls on the app's
-// shared client, under a name that shares a prefix with earlier tours. A tour checks every response, and checks that a
-// released lock leaves no key or lease behind.
+// Exercises the client's recipes with random and default options. Each scenario is a fixed sequence of calls on the
+// app's shared client, under a name that shares a prefix with earlier scenarios. It checks every response, and checks
+// that a released lock leaves no key or lease behind.
 import { type Client, RpcError } from "../../../client/index.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";
@@ -11,7 +11,7 @@ interface Tour extends Actor {
   readonly ttlSeconds: number | undefined;
   /** Records an expected result, but only in runs without faults. */
   readonly expect: <T>(subject: string, actual: T, expected: T) => void;
-  /** Registers a lock to be released after the tour, even if the tour fails. */
+  /** Registers a lock to be released after the scenario, even if the scenario fails. */
   readonly leave: (held: AsyncDisposable | undefined) => void;
 }
 

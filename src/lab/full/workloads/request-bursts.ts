@@ -1,4 +1,4 @@
-// Sends bursts of calls ("volleys") from a client that is pinned to one member. An app's client would fail over, and so
+// Sends bursts of calls from a client that is pinned to one member. An app's client would fail over, and so
 // would never see how the member itself fails a request.
 
 import { renewLease } from "../../../client/index.ts";
@@ -10,12 +10,12 @@ import { callOnce, putOnce } from "./key-values.ts";
 
 /** Longer than a member's own timeout. */
 const PATIENT_MS = 10_000;
-/** The calls of a volley begin within this time, so that a fault finds them at different stages. */
+/** The calls of a burst begin within this time, so that a fault finds them at different stages. */
 const SPREAD_MS = 10;
 /** The maximum pause after each burst. The second burst may reach a stale leader, and the third may find no leader. */
 const PAUSES_MS = [1200, 1500, 10];
 
-/** Calls `onBegin` when the first volley begins. */
+/** Calls `onBegin` when the first burst begins. */
 export async function sendBursts(stage: RunStage, member: string, onBegin: () => void): Promise<void> {
   const { run, plan } = stage;
   const random = run.random(`volleys/${run.nowMs}`);

@@ -52,7 +52,7 @@ export function watchOnce(actor: Actor): Promise<void> {
   return !stage.plan.compacts && random.chance(0.25) ? readHistory(actor) : watchBriefly(actor);
 }
 
-/** Watches the app's area for some steps. The watch has no time limit, so one that stalls is noticed. */
+/** Watches the user's key prefix for several responses. There is no time limit, so a stalled watch is detected. */
 function watchArea(actor: Actor): Promise<void> {
   const { stage, random } = actor;
   const isSlow = random.chance(0.2);
