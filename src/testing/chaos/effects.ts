@@ -29,7 +29,7 @@ export interface Effect {
   fits(point: Point): boolean;
   /** The report text that follows the app's name. Omitted for process faults, which are reported separately. */
   text?(call: string, duration: string): string;
-  strike(strike: Strike): void;
+  strike(context: Strike): void;
 }
 
 const SHORT = { from: 50, to: 3000 };

@@ -12,7 +12,7 @@ import { linesOf } from "./lines.ts";
 import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
 
 /** Matches a logger name and its message. The message is an event if it starts with a process and a keyword. */
-const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<said>.*)$/;
+const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<message>.*)$/;
 const EVENT = /^(?<process>-?\d+|:[\w.-]+)\s+:(?<type>[\w-]+)(?:\s+(?<rest>.*))?$/;
 const REST = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
 /** Matches a line that resembles an event, but has the wrong logger, an invalid process, or a type without a colon. */
@@ -20,7 +20,7 @@ const ALMOST_EVENT = /(?:^|\s)(?:\w[\w-]*\s+:|\d+\s+)(?:invoke|ok|fail|info)\s+:
 
 /** Whether a line is an event. `bare` lines have no logger prefix, as in history.txt. */
 export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }): boolean {
-  const said = LOGGED.exec(line)?.groups?.["said"];
+  const said = LOGGED.exec(line)?.groups?.["message"];
   return said !== undefined ? EVENT.test(said) : bare && EVENT.test(line.trim());
 }
 
@@ -29,7 +29,7 @@ export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<H
   let number = 0;
   for (const line of linesOf(text)) {
     number += 1;
-    const said = (LOGGED.exec(line)?.groups?.["said"] ?? line).trim();
+    const said = (LOGGED.exec(line)?.groups?.["message"] ?? line).trim();
     const match = EVENT.exec(said);
     if (match === null) {
       if (ALMOST_EVENT.test(said)) {
