@@ -4,7 +4,10 @@ import type { ClusterStatus, ListedMember, MemberReport, RoleChange, Second } fr
 /** The period that the page shows. */
 export const WINDOW_MS = 300_000;
 
-/** One lifetime of a member's process. Times are converted to the page's clock. */
+/**
+ * The history of one member process, from start to exit. Times are converted to the page's clock. `seconds` holds one
+ * sample per second, and `standings` holds the role changes.
+ */
 interface Run {
   readonly id: string;
   /**

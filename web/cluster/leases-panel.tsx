@@ -1,4 +1,5 @@
-// Locks, elections and leases, with their holders and their time left.
+// The panel that lists locks, elections and leases, with their holders and remaining TTLs. The member's response lists
+// locks and elections together, in the field `contests`.
 import type { JSX } from "preact";
 import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/status.ts";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";

@@ -9,7 +9,7 @@ export interface Link {
   readonly member?: string;
 }
 
-/** Parses `#event=11673&from=8130&to=8206&member=n3&why=...`. Unrecognized parts are ignored. */
+/** Parses `#event=11673&from=8130&to=8206&member=n3`. Unrecognized parts are ignored. */
 export function readLink(): Link {
   const words = new URLSearchParams(location.hash.slice(1));
   const number = (name: string): number | undefined => {

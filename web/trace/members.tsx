@@ -59,7 +59,8 @@ export function Members(props: MembersProps): JSX.Element {
 }
 
 /**
- * The replicas that get a lane: all but the spare machines that never join and never send a message to another replica.
+ * Returns the replicas to draw as rows (lanes) of the timeline. A spare machine is omitted if it never joins the
+ * cluster and never sends a message to another replica.
  */
 export function lanesOf(recording: Recording): readonly TraceNodeId[] {
   const { replicas, memberships, messages } = recording;

@@ -14,7 +14,9 @@ export interface Needs {
   readonly hasHeadings: boolean;
 }
 
-/** Heights that fill the window from the top of `element` on; the page scrolls where that isn't enough. */
+/**
+ * Returns heights that fill the window below the top of `element`. If the minimum heights don't fit, the page scrolls.
+ */
 export function useTimelineSize(
   element: RefObject<HTMLElement | null>,
   { members, clients: wanted, below, hasHeadings }: Needs,

@@ -22,7 +22,10 @@ export function formatStepsJson(run: StepsRun): string {
   return `${JSON.stringify({ format: "keelson-steps-report", version: 1, passed, ...run }, null, 2)}\n`;
 }
 
-/** One suite with a case per step. A step that was not staged, not run or not applicable is skipped. */
+/**
+ * Formats one JUnit suite with a case per step. A step is skipped if it was not run, is not applicable, or was "not
+ * staged" (its scenario could not be set up).
+ */
 export function formatStepsJUnit({ steps }: StepsRun): string {
   const total = (...verdicts: readonly string[]) =>
     String(steps.filter((step) => verdicts.includes(step.verdict)).length);
@@ -38,7 +41,7 @@ export function formatStepsJUnit({ steps }: StepsRun): string {
   return junitDocument({ name: "keelson course steps", ...totals }, suite);
 }
 
-/** One point per passed step. A step that was not staged or is not applicable counts neither way: its maximum is 0. */
+/** Awards one point per passed step. A step that was not staged or is not applicable has a maximum score of 0. */
 export function formatStepsGradescope({ steps }: StepsRun): string {
   const tests = steps.map((step) => {
     const isNeutral = step.verdict === "not-staged" || step.verdict === "not-applicable";

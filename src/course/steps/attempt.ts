@@ -62,7 +62,7 @@ export function stuck(observed: string): never {
   throw new AttemptEnded("stuck", observed);
 }
 
-/** Ends the attempt as not staged, with the message `otherwise`, unless `evidence` is truthy. */
+/** Checks a precondition of the scenario. If it does not hold, ends the attempt as inconclusive ("not-staged"). */
 export function confirm(evidence: unknown, otherwise: string): asserts evidence {
   if (!evidence) throw new AttemptEnded("not-staged", otherwise);
 }

@@ -1,5 +1,5 @@
-// The history of leadership. Periods that a member can't report, because it was restarted or is down, come from the
-// other members.
+// Builds each member's lane: its history of roles and terms. A member cannot report the time before its last restart or
+// while it is down, so those periods are inferred from the other members' role changes (`standings`) and links.
 import type { RoleChange } from "../../../src/server/ui/status.ts";
 import type { ClusterState, Span } from "../cluster-state.ts";
 

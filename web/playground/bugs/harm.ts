@@ -1,4 +1,5 @@
-// Detects user-visible failures ("harms") in a trace: two leaders in one term, lost writes and stale reads.
+// Detects anomalies in a trace, which are failures that a user can see: two leaders in one term, lost writes and stale
+// reads.
 import {
   code,
   type Phrase,

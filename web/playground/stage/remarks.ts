@@ -12,7 +12,10 @@ export interface Remark {
   readonly isHarm?: boolean;
 }
 
-/** The most important remark about a member, if any. StageProps explains `hidesVerdicts`. */
+/**
+ * Returns the most important status note for a member, if any. `hidesVerdicts` omits anything that would reveal the
+ * answer to a lesson's question, such as the number of votes needed.
+ */
 export function remarkOn(
   member: string,
   moment: Moment,

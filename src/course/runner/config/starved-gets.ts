@@ -25,7 +25,7 @@ export function hasEnoughKeysForGets(config: CourseConfig, requests: readonly Re
   return countStarvedGets(config, requests) <= config.tests.maximumGetGenerationFailFraction * gets;
 }
 
-/** Counts the gets that are starved regardless of the replica, because no request precedes them for their keys. */
+/** Counts the gets that are the first request of their key owner. They are starved regardless of the replica. */
 export function countKeylessGets(config: CourseConfig, requests: readonly Request[]): number {
   const byOwner = Map.groupBy(requests, ({ client }) => ownerOf(config, client));
   return [...byOwner.values()].filter(([first]) => first?.operation.type === "get").length;

@@ -32,7 +32,7 @@ function decodeHex(word: string): string | undefined {
   return textOfBytes((word.match(/../g) ?? []).map((pair) => Number.parseInt(pair, 16)));
 }
 
-/** The steps are pure code, which has neither `Buffer` nor `atob`. */
+/** Decodes base64 by hand, because this layer cannot use platform APIs such as `Buffer` and `atob`. */
 function decodeBase64(word: string): string | undefined {
   const digits = word.replace(/=+$/, "").replaceAll("-", "+").replaceAll("_", "/");
   const bytes: number[] = [];
